@@ -1,6 +1,8 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """The everyday tasks of the Files page, each as root, as a tenant's administrator and as a user with one prefix."""
+import dataclasses
 import datetime
+import functools
 import time
 import zipfile
 from pathlib import Path
@@ -13,6 +15,7 @@ from tests.console.files_page import BUCKET, button, choose, dialog, downloaded,
 from tests.console.files_roles import HOME, Role, for_each_role, prefix_statements, role_of, tenant_of
 from tests.harness.s3http import S3
 from tests.iam.iam_world import allow, member, policy, root_of
+from tests.replication.replica_world import replicate, rule, status, versioned
 
 # A listing of 60,000 keys whose sizes grow. With `window.holdAt`, the page that begins there never arrives.
 MOCK_LISTING = """() => {
@@ -328,6 +331,36 @@ def a_restore_never_removes_a_new_file_with_its_markers_id(world: World) -> None
     equal(role.files()["plan"], b"new")
 
 
+def a_restored_file_returns_to_its_replica(world: World) -> None:
+    store, far = world.server(disks=1), world.server(disks=1)
+    there = root_of(far).s3
+    versioned(there)
+    store.ask("remote", "add", "far", f"http://127.0.0.1:{far.port}", f"access-key={far.keys[0]}", f"secret-key={far.keys[1]}")
+    role = role_of(world, store, "root")
+    role.keep_versions()
+    deny = allow("s3:GetReplicationConfiguration", Effect="Deny")
+    blind = dataclasses.replace(role, user=member(role.owner, "blind", allow("s3:*"), deny))
+    everything = rule("far", everything=True)
+    only_markers = everything.replace(status("DeleteReplication", True), "")
+
+    def is_there(name: str) -> bool:
+        return there.list_objects_v2(Bucket="bucket", Prefix=HOME + name)["KeyCount"] == 1
+
+    for name, who, text, copies in (("a", role, only_markers, 1), ("b", blind, only_markers, 1), ("c", role, everything, 0)):
+        replicate(store.s3(), text, bucket=role.bucket)
+        role.put({name: b"1"})
+        until("the file is replicated", functools.partial(is_there, name))
+        before = len(versions_of(role))
+        page = who.open()
+        delete_row(page, name)
+        until("the deletion is replicated", lambda name=name: not is_there(name))
+        button(page, "Undo").click()
+        expect(page.get_by_text("Restored 1 file.")).to_be_visible()
+        until(f"{name} is back at the replica", functools.partial(is_there, name))
+        equal(len(versions_of(role)), before + 2 * copies, "a copy leaves the marker")
+        world.contexts.pop().close()
+
+
 def pictures_have_thumbnails_and_neighbors(world: World) -> None:
     store = world.server(disks=1)
     photos = {f"photo-{number:03}.png": picture(120, 80, number) for number in range(100)}
@@ -486,4 +519,4 @@ if __name__ == "__main__":
         a_restore_takes_no_quota_or_checks_it_first, undo_restores_exactly_its_deletion, a_deletion_that_destroys_offers_no_undo,
         pictures_have_thumbnails_and_neighbors, a_search_result_keeps_its_name_on_a_phone, the_compression_saving_is_shown,
         a_rename_warns_of_links_and_dead_ones_are_explained, a_user_changes_the_password,
-        a_restore_never_removes_a_new_file_with_its_markers_id])
+        a_restore_never_removes_a_new_file_with_its_markers_id, a_restored_file_returns_to_its_replica])

@@ -3,7 +3,7 @@ import { formatBytes, formatTime, plural, useLoad } from "../../../lib";
 import { FormDialog, Loaded, Notice, Select } from "../../../ui";
 import { baseName } from "../keys";
 import { type Amount, type DeletedSince, deletionsOf } from "./deletions";
-import { deletedMsOf, historiesOf, needsCopy, quotaProblem, restoreSince, type Scope } from "./restore";
+import { deletedMsOf, historiesOf, quotaProblem, restoreSince, type Scope, whyCopied } from "./restore";
 
 const CHOICES_MAX = 50;
 
@@ -11,20 +11,21 @@ export function restoreTitle({ entries: [only, second] }: Scope): string {
   return `Restore ${only?.key && !second ? baseName(only.key) : "deleted files"}`;
 }
 
-/** The latest deletions, and the first one, which stands for all. `copiedUntilMs` is the latest deletion that only a copy undoes. */
-async function readDeletions(scope: Scope, signal: AbortSignal): Promise<{ all: DeletedSince[]; copiedUntilMs: number }> {
-  let copiedUntilMs = -1;
+/** The latest deletions, and the first one, which stands for all. `copied` is the latest deletion that only a copy undoes. */
+async function readDeletions(scope: Scope, signal: AbortSignal) {
+  let copied = { untilMs: -1, reason: "" };
   const bySecond = new Map<number, Amount>();
   for await (const history of historiesOf(scope, signal)) {
     const deletedMs = deletedMsOf(history);
     if (deletedMs === undefined) continue;
-    if (needsCopy(scope, history)) copiedUntilMs = Math.max(copiedUntilMs, deletedMs);
+    const reason = whyCopied(scope, history);
+    if (reason && deletedMs > copied.untilMs) copied = { untilMs: deletedMs, reason };
     const second = Math.floor(deletedMs / 1000);
     const { count = 0, bytes = 0 } = bySecond.get(second) ?? {};
     bySecond.set(second, { count: count + 1, bytes: bytes + (history.version?.size ?? 0) });
   }
   const all = deletionsOf(bySecond).filter((_, index, { length }) => index < CHOICES_MAX || index === length - 1);
-  return { all, copiedUntilMs };
+  return { all, copied };
 }
 
 function labelOf({ count, sinceMs }: DeletedSince, index: number, all: DeletedSince[]): string {
@@ -39,8 +40,7 @@ export function RestoreDialog({ scope, onDone, onClose }: { scope: Scope; onDone
   const [choice, setChoice] = useState("0");
   const deletions = useLoad((signal) => readDeletions(scope, signal), []);
   const chosen = deletions.data?.all[Number(choice)];
-  const isCopied = chosen && chosen.sinceMs <= (deletions.data?.copiedUntilMs ?? -1);
-  const whyCopied = scope.rights.DeleteObjectVersion ? "Versioning was suspended" : "You may not delete versions";
+  const isCopied = chosen && chosen.sinceMs <= (deletions.data?.copied.untilMs ?? -1);
   const problem = useLoad(async (signal) => isCopied && chosen && quotaProblem(scope, chosen, signal), [chosen]).data;
   const submit = () => {
     if (!chosen) return;
@@ -59,7 +59,7 @@ export function RestoreDialog({ scope, onDone, onClose }: { scope: Scope; onDone
           </strong>
           , deleted {choice === "0" ? "on" : "since"} {formatTime(chosen.sinceMs)}, will be restored.{" "}
           {isCopied
-            ? `${whyCopied}, so the files are copied. The copies get today's date, and count toward quotas.`
+            ? `${deletions.data?.copied.reason}, so the files are copied. The copies get today's date, and count toward quotas.`
             : "They keep their dates, and take no further space."}
         </p>
       </>

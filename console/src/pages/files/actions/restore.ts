@@ -1,6 +1,6 @@
 // A deleted file is restored by removing its delete markers, which needs no space and keeps its date, ACL and lock. For a user who may not
-// delete versions, and for an older version, the version is copied onto its own key instead.
-import { consoleAction, hasStatus, s3 } from "../../../api";
+// delete versions, where a replica would keep its markers, and for an older version, the version is copied onto its own key instead.
+import { consoleAction, hasStatus, optional, s3, s3Xml, type XmlElement } from "../../../api";
 import { formatBytes, plural } from "../../../lib";
 import type { HeaderValues } from "../headers";
 import type { ObjectId } from "../keys";
@@ -21,6 +21,8 @@ interface History {
   markers: Entry[];
   /** The newest version that has contents, unless all of those are gone. */
   version?: Entry;
+  /** Replication has copied the markers, and would not copy their removal. The file would stay deleted at the destination. */
+  hasLastingMarkers: boolean;
 }
 
 export interface Scope {
@@ -43,16 +45,42 @@ export async function restoreVersion(version: ObjectId, condition?: HeaderValues
   await copyObject({ source: version, head, target: version, headers, condition, signal });
 }
 
+function ruleKeepsMarkers(rule: XmlElement): boolean {
+  const isOn = (element: string) => rule.text(`${element}/Status`) === "Enabled";
+  const copiesMarkers = isOn("DeleteMarkerReplication") || !(rule.one("Filter") || rule.one("DeleteMarkerReplication"));
+  return copiesMarkers && !isOn("DeleteReplication");
+}
+
+/** For a user who may not read the rules, one replicated version counts as such a rule. One who may read neither cannot copy anyway. */
+async function replicaKeepsMarkers(version: ObjectId, signal: AbortSignal): Promise<boolean> {
+  try {
+    const rules = await optional(s3Xml("GET", { bucket: version.bucket, query: { replication: "" }, signal }));
+    return rules?.all("Rule").some(ruleKeepsMarkers) ?? false;
+  } catch (error) {
+    if (!hasStatus(error, 403)) throw error;
+  }
+  try {
+    return ((await headObject(version)).get("x-amz-replication-status") ?? "REPLICA") !== "REPLICA";
+  } catch (error) {
+    if (hasStatus(error, 400) || hasStatus(error, 403)) return false;
+    throw error;
+  }
+}
+
 /** A key's versions are listed together, newest first. */
-export async function* historiesOf({ bucket, entries }: Scope, signal: AbortSignal): AsyncGenerator<History> {
+export async function* historiesOf({ bucket, entries, rights }: Scope, signal: AbortSignal): AsyncGenerator<History> {
   let history: History | undefined;
+  let hasLastingMarkers: boolean | undefined;
   for await (const versions of batchesOf(bucket, entries, true, signal)) {
     for (const version of structuredClone(versions)) {
       if (history && history.key !== version.key) yield history;
-      if (history?.key !== version.key) history = { key: version.key, markers: [] };
+      if (history?.key !== version.key) history = { key: version.key, markers: [], hasLastingMarkers: false };
       if (history.version) continue;
       if (version.isDeleted) history.markers.push(version);
       else history.version = version;
+      if (!history.version || history.markers.length === 0 || !rights.DeleteObjectVersion) continue;
+      hasLastingMarkers ??= await replicaKeepsMarkers({ bucket, key: version.key, versionId: version.versionId }, signal);
+      history.hasLastingMarkers = hasLastingMarkers;
     }
   }
   if (history) yield history;
@@ -64,9 +92,12 @@ export function deletedMsOf({ markers, version }: History): number | undefined {
   return version && first && Date.parse(first.modified ?? "");
 }
 
-/** While versioning is suspended, a new file takes over the id "null" from its marker. Removing that id could then destroy the file. */
-export function needsCopy({ rights }: Scope, { markers }: History): boolean {
-  return !rights.DeleteObjectVersion || markers.some(({ versionId }) => versionId === "null");
+/** Why the markers cannot simply be removed. */
+export function whyCopied({ rights }: Scope, { markers, hasLastingMarkers }: History): string | false {
+  if (!rights.DeleteObjectVersion) return "You may not delete versions";
+  if (hasLastingMarkers) return "Replication passes on only a new version";
+  // While versioning is suspended, a new file takes over the id "null" from its marker. Removing that id could then destroy the file.
+  return markers.some(({ versionId }) => versionId === "null") && "Versioning was suspended";
 }
 
 /** Why copies of this amount cannot be made. A user of another account is not told, and learns it from each copy. */
@@ -99,14 +130,14 @@ async function restoreFile(scope: Scope, history: History, signal: AbortSignal):
   const { key, markers, version } = history;
   if (markers.length === 0) throw new Error(NEWER_VERSION);
   if (!version) throw new Error("Its contents were deleted permanently in the meantime.");
-  if (!needsCopy(scope, history) && (await removeMarkers(scope.bucket, history))) return;
+  if (!whyCopied(scope, history) && (await removeMarkers(scope.bucket, history))) return;
   await restoreVersion({ bucket: scope.bucket, key, versionId: version.versionId }, { "if-none-match": "*" }, signal).catch((error) => {
     throw hasStatus(error, 412) ? new Error(NEWER_VERSION) : error;
   });
 }
 
 function taskOf(scope: Scope, history: History): Task {
-  const copiedBytes = history.markers.length > 0 && needsCopy(scope, history) ? history.version?.size : undefined;
+  const copiedBytes = history.markers.length > 0 && whyCopied(scope, history) ? history.version?.size : undefined;
   return { key: history.key, copiedBytes, run: ({ signal }) => restoreFile(scope, history, signal) };
 }
 
