@@ -89,7 +89,7 @@ export function MetadataDialog({ object, head, onClose }: { object: ObjectId; he
     <FormDialog
       wide
       title="Edit metadata"
-      description="Saving rewrites the file with the same contents. It gets a new date. If the bucket keeps versions, it gets a new one, which counts toward quotas."
+      description="Saving rewrites the file with the same contents. It gets a new date. If the bucket keeps versions, saving adds a version, which counts toward quotas."
       submitLabel="Save metadata"
       onSubmit={save}
       onClose={dismiss}
