@@ -9,25 +9,18 @@
 #include "gateway/request/transform_view.h"
 #include "gateway/s3/s3_name.h"
 #include "gateway/s3/s3_rename.h"
-#include "gateway/s3/s3_uri.h"
 
-#define ENTRIES_MAX  100
 #define BATCH_NS_MAX UINT64_C(5000000000) /* a rate limit must not hold the answer back for long */
-
-struct rename_entry {
-    struct slice target;        /* decoded */
-    struct slice source, token; /* as their headers would have them */
-    bool has_failed;
-};
 
 struct rename_batch {
     struct subrequest_batch batch;
-    struct rename_entry entries[ENTRIES_MAX];
+    struct s3_rename_entry entries[S3_RENAMES_MAX];
+    bool has_failed[S3_RENAMES_MAX];
 };
 
-static struct rename_entry *entry_of(struct request *r)
+static const struct s3_rename_entry *entry_of(struct request *r)
 {
-    struct rename_batch *renames = r->parent->state;
+    const struct rename_batch *renames = r->parent->state;
     return &renames->entries[subrequest_index(r)];
 }
 
@@ -70,7 +63,8 @@ static void entry_start(struct request *r)
 
 static bool failure_note(struct request *r)
 {
-    entry_of(r)->has_failed = true;
+    struct rename_batch *renames = r->parent->state;
+    renames->has_failed[subrequest_index(r)] = true;
     return true;
 }
 
@@ -79,36 +73,11 @@ static void on_renamed(struct request *r)
     const struct rename_batch *renames = r->state;
     enc_reset(&r->out);
     for (size_t i = 0; i < renames->batch.count; i++) {
-        const bool is_renamed = i < renames->batch.started_count && !renames->entries[i].has_failed;
+        const bool is_renamed = i < renames->batch.started_count && !renames->has_failed[i];
         enc_format(&r->out, "%c%s", i == 0 ? '[' : ',', is_renamed ? "true" : "false");
     }
     enc_u8(&r->out, ']');
     request_reply_json(r, 200);
-}
-
-static struct slice field_take(struct slice *list)
-{
-    const uint8_t *comma = list->len > 0 ? memchr(list->data, ',', list->len) : NULL;
-    const struct slice field = slice_of(list->data, comma != NULL ? (size_t)(comma - list->data) : list->len);
-    *list = slice_skip(*list, field.len + (comma != NULL));
-    return field;
-}
-
-/* Returns their number, or 0 if the list is malformed. Each subrequest checks its own source and token. */
-static size_t entries_read(struct request *r, struct slice list, struct rename_entry entries[ENTRIES_MAX])
-{
-    size_t count = 0;
-    for (; list.len > 0 && count < ENTRIES_MAX; count++) {
-        struct rename_entry *entry = &entries[count];
-        const struct slice target = field_take(&list);
-        entry->source = field_take(&list);
-        entry->token = field_take(&list);
-        if (entry->token.len == 0 || s3_uri_decode_arena(&r->scratch, target, true, &entry->target) != ERRC_OK || entry->target.len == 0 ||
-            entry->target.len > S3_KEY_BYTES_MAX || !s3_key_valid(entry->target)) {
-            return 0;
-        }
-    }
-    return list.len == 0 ? count : 0;
 }
 
 bool rename_batch_takes(struct request *r)
@@ -124,7 +93,7 @@ bool rename_batch_takes(struct request *r)
         return true;
     }
     struct rename_batch *renames = request_zalloc(r, sizeof(*renames));
-    const size_t count = entries_read(r, list, renames->entries);
+    const size_t count = s3_renames_parse(&r->scratch, list, renames->entries);
     if (count == 0) {
         request_fail_with(r, S3_ERROR_INVALID_REQUEST, S3_RENAMES_HEADER " must list 1 to 100 renames, each as target,source,token.");
         return true;

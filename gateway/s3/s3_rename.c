@@ -45,3 +45,27 @@ enum s3_error s3_rename_read(const struct s3_request *request, struct s3_rename 
     }
     return source_read(request, &ret->source, err);
 }
+
+static struct slice field_take(struct slice *list)
+{
+    const uint8_t *comma = list->len > 0 ? memchr(list->data, ',', list->len) : NULL;
+    const struct slice field = slice_of(list->data, comma != NULL ? (size_t)(comma - list->data) : list->len);
+    *list = slice_skip(*list, field.len + (comma != NULL));
+    return field;
+}
+
+size_t s3_renames_parse(struct arena *arena, struct slice list, struct s3_rename_entry ret_entries[S3_RENAMES_MAX])
+{
+    size_t count = 0;
+    for (; list.len > 0 && count < S3_RENAMES_MAX; count++) {
+        struct s3_rename_entry *entry = &ret_entries[count];
+        const struct slice target = field_take(&list);
+        entry->source = field_take(&list);
+        entry->token = field_take(&list);
+        if (entry->token.len == 0 || s3_uri_decode_arena(arena, target, true, &entry->target) != ERRC_OK || entry->target.len == 0 ||
+            entry->target.len > S3_KEY_BYTES_MAX || !s3_key_valid(entry->target)) {
+            return 0;
+        }
+    }
+    return list.len == 0 ? count : 0;
+}

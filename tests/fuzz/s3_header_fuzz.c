@@ -1,6 +1,6 @@
 /*
  * Fuzz target: the readers of request headers: metadata, digests and checksums, conditions, ranges, copy sources,
- * owners, tags, locks, part numbers, version and upload ids. Authentication does not run: they must stand on their own.
+ * owners, tags, locks, renames, part numbers, version and upload ids. Authentication does not run: they must stand on their own.
  *
  * Input: method LF target LF name:value LF ... What was read must mean the same when written and read again.
  */
@@ -12,6 +12,7 @@
 #include "gateway/s3/s3_lock.h"
 #include "gateway/s3/s3_multipart.h"
 #include "gateway/s3/s3_range.h"
+#include "gateway/s3/s3_rename.h"
 #include "gateway/s3/s3_tag_header.h"
 #include "gateway/s3/s3_time.h"
 #include "gateway/s3/version_id.h"
@@ -175,6 +176,34 @@ static void check_attributes(const struct s3_request *request)
     accepted += s3_condition_range(request, slice_str("e"), NOW_MS) ? 1 : 0;
 }
 
+/* Each entry of a list goes on to the reader of one rename, as it does in its subrequest. */
+static void check_renames(const struct s3_request *request)
+{
+    struct s3_rename_entry entries[S3_RENAMES_MAX];
+    struct slice list;
+    if (!s3_value_get(request, S3_RENAMES_HEADER, &list)) {
+        return;
+    }
+    const size_t count = s3_renames_parse(request->arena, list, entries);
+    size_t comma_count = 0;
+    for (size_t i = 0; i + 1 < list.len; i++) {
+        comma_count += list.data[i] == ',';
+    }
+    ASSERT(count == 0 || (count <= S3_RENAMES_MAX && comma_count + 1 == 3 * count));
+    for (size_t i = 0; i < count; i++) {
+        struct s3_header headers[] = { { slice_str("x-amz-rename-source"), entries[i].source },
+                                       { slice_str("x-amz-client-token"), entries[i].token } };
+        const struct s3_request alone = {
+            .arena = request->arena, .headers = headers, .header_count = 2, .bucket = request->bucket, .key = entries[i].target
+        };
+        struct s3_rename wanted;
+        ASSERT(alone.key.len > 0 && alone.key.len <= KEY_BYTES_MAX);
+        if (s3_rename_read(&alone, &wanted, NULL) == S3_ERROR_NONE) {
+            ASSERT(wanted.token.len > 0 && wanted.source.len <= KEY_BYTES_MAX && !slice_equal(wanted.source, alone.key));
+        }
+    }
+}
+
 static void check_rest(const struct s3_request *request, const struct block_cipher *cipher)
 {
     struct s3_copy_source source;
@@ -229,6 +258,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_range(&request, 100);
         check_range(&request, UINT64_MAX);
         check_attributes(&request);
+        check_renames(&request);
         check_rest(&request, cipher);
     }
     arena_done(&arena);
