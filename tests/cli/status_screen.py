@@ -146,6 +146,16 @@ def a_machine_stops_and_is_replaced(world):
         assert_fault(cluster, f"Degraded: the machine {name} is waiting for its replacement")
 
 
+def a_machine_stops_for_maintenance(world):
+    with Machines(world=world) as cluster:
+        fill(cluster)
+        name = cluster.names[2]
+        cluster.run("node", "maintenance", name)
+        cluster.running[name].process.send_signal(signal.SIGTERM)
+        text = assert_fault(cluster, f"Degraded: 2 disks of {name} are offline", "Start what was stopped for maintenance.")
+        true("replace" not in text, text)
+
+
 def a_machine_loses_a_disk_and_another_stops(world):
     with Machines(world=world) as cluster:
         fill(cluster)
@@ -206,7 +216,7 @@ def a_shared_file_system_counts_once(world):
 
 CASES = (a_server_loses_its_disks_one_by_one, the_command_for_a_disk_with_an_awkward_name_can_be_pasted, a_server_of_two_disks_loses_one,
          repair_is_paused, the_disks_are_full, a_machine_stops_and_is_replaced, a_machine_loses_a_disk_and_another_stops,
-         the_majority_is_lost, a_shared_file_system_counts_once)
+         a_machine_stops_for_maintenance, the_majority_is_lost, a_shared_file_system_counts_once)
 
 if __name__ == "__main__":
     run_cases("status_screen", {case.__name__: case for case in CASES})

@@ -117,6 +117,10 @@ static void the_screen_follows_the_facts(void **state)
         "{\"state\":\"degraded\",\"disks_away\":[{\"node\":\"Ada\",\"away_seconds\":250}],\"problems\":[{\"id\":\"machine_offline\","
         "\"text\":\"It is offline. Start it.\",\"command\":\"cairn machine replace Ada\"}]}",
         "Degraded: Ada has been offline for 4 minutes\n");
+    screen_expect(
+        "{\"state\":\"degraded\",\"disks_away\":[{\"node\":\"Ada\",\"away_seconds\":900000},{\"node\":\"Ada\",\"away_seconds\":250}],"
+        "\"problems\":[{\"id\":\"machine_offline\",\"text\":\"It is offline. Start it.\",\"command\":\"cairn machine replace Ada\"}]}",
+        "Degraded: Ada has been offline for 4 minutes\n");
     screen_expect("{\"state\":\"degraded\"}", "Degraded: some data lacks its full redundancy");
     screen_expect("{\"state\":\"degraded\",\"needs_salvage\":true}", "Reads and writes work.\n");
     screen_expect("{\"state\":\"degraded\",\"gateways_running\":2,\"failing_gateways\":[{\"reads\":true}]}", "Some writes fail.");

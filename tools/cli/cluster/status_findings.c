@@ -4,6 +4,7 @@
 #include "tools/cli/admin_format.h"
 #include "tools/cli/command/command_table.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -110,6 +111,19 @@ static json_t *advice_finding(const json_t *advice)
     return finding_make(json_stringn(text, len), json_string(end != NULL ? end + 2 : ""), format_text(advice, "command"));
 }
 
+/* One of its disks may have failed long before the machine did. */
+static long long machine_away_seconds(const json_t *status, const char *name)
+{
+    const json_t *disks = json_object_get(status, "disks_away");
+    long long seconds = LLONG_MAX;
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        if (strcmp(format_text(json_array_get(disks, i), "node"), name) == 0) {
+            seconds = MIN(seconds, format_number(json_array_get(disks, i), "away_seconds"));
+        }
+    }
+    return seconds < LLONG_MAX ? seconds : 0;
+}
+
 /* Replacing a machine gives up its disks, so only the help of that command is offered for copying. */
 static json_t *machine_finding(const json_t *status, const json_t *advice)
 {
@@ -119,10 +133,9 @@ static json_t *machine_finding(const json_t *status, const json_t *advice)
         return finding;
     }
     const char *name = command + strlen(REPLACEMENT);
-    const json_t *disk = row_find(json_object_get(status, "disks_away"), "node", name);
-    if (format_number(disk, "away_seconds") >= WORTH_TELLING_SECONDS) {
-        (void)json_object_set_new(finding, "cause",
-                                  json_sprintf("%s has been offline for %s", name, DURATION_OF(format_number(disk, "away_seconds"))));
+    const long long away_seconds = machine_away_seconds(status, name);
+    if (away_seconds >= WORTH_TELLING_SECONDS) {
+        (void)json_object_set_new(finding, "cause", json_sprintf("%s has been offline for %s", name, DURATION_OF(away_seconds)));
         (void)json_object_set_new(finding, "begins_with_name", json_true());
     }
     (void)json_object_set_new(finding, "step", json_sprintf("%.*s. Only if they are lost, see:", (int)strcspn(step, "."), step));
@@ -167,13 +180,24 @@ static json_t *problem_finding(const json_t *status, const json_t *problem)
     return finding;
 }
 
+/* Disks that were stopped on purpose need no replacement. */
+static const char *offline_disks_step(const json_t *status)
+{
+    const json_t *disks = json_object_get(status, "disks_away");
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        if (format_flag(json_array_get(disks, i), "maintenance")) {
+            return "Start what was stopped for maintenance. To see which disks are offline and why:";
+        }
+    }
+    return "Bring them back, or replace them. To see which and why:";
+}
+
 /* Disks that are offline together usually have one cause, such as a stopped process or a controller. */
 static bool disks_fold(const json_t *status, json_t *findings)
 {
     json_t *cause = rows_among(json_object_get(status, "problems"), "id", "disk_offline") > 1 ? offline_disks_cause(status) : NULL;
     if (cause != NULL) {
-        (void)json_array_append_new(findings, finding_make(cause, json_string("Bring them back, or replace them. To see which and why:"),
-                                                           "cairn disk list --problems"));
+        (void)json_array_append_new(findings, finding_make(cause, json_string(offline_disks_step(status)), "cairn disk list --problems"));
     }
     return cause != NULL;
 }
