@@ -69,6 +69,7 @@ def fill_and_compare(store, empty_bytes, k, m, overhead_bytes=0):
     near(parts["other_files"], empty_bytes + FOREIGN_BYTES, overhead_bytes + 0.01 * report["used_bytes"], "other files")
     equal([(row["part"], row["bytes"]) for row in report["advice"] if row["part"] in ("old_versions", "uploads")],
           [("old_versions", 30 * MIB * (k + m) // k), ("uploads", 15 * MIB * (k + m) // k)], "the advice")
+    true(all("only copies of deleted files" in row["text"] for row in report["advice"] if row["part"] == "old_versions"), "the warning")
 
 
 def a_server_on_three_kinds_of_file_system(world):

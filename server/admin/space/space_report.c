@@ -47,7 +47,8 @@ static const struct part_text {
 } texts[PART_COUNT] = {
     [PART_CURRENT] = { "current", "current", .label = "Current objects" },
     [PART_OLD_VERSIONS] = { "old_versions", "old_versions", "Old versions", "Old versions",
-                            "Expire those that are not locked with a rule: see 'cairn lifecycle add'." },
+                            "They may be the only copies of deleted files. A rule can expire those that are not locked: see "
+                            "'cairn lifecycle add'." },
     [PART_UPLOADS] = { "uploads", "uploads", "Unfinished uploads", "Unfinished uploads",
                        "Abort the abandoned ones with a rule: see 'cairn lifecycle add'." },
     [PART_RESTORED] = { "restored", "current", "Restored copies of archived objects", "Restored copies of archived objects",
