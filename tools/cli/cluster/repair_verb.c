@@ -29,6 +29,18 @@ static void format_away(const json_t *disk)
     }
 }
 
+static long long degraded_stripe_count(const json_t *json)
+{
+    json_t *strengths = json_object_get(json, "stripes_by_strength"), *count;
+    const char *name;
+    long long sum = 0;
+    json_object_foreach(strengths, name, count)
+    {
+        sum += strcmp(name, "full") != 0 ? json_integer_value(count) : 0;
+    }
+    return sum;
+}
+
 static void format_repair(const json_t *json)
 {
     char amount[FORMAT_AMOUNT_BYTES];
@@ -37,7 +49,8 @@ static void format_repair(const json_t *json)
     const char *name;
     const json_t *away = json_object_get(json, "disks_away");
     (void)printf("Repair        %s\n", format_flag(json, "paused") ? "paused: run 'cairn repair resume' to continue" : "running");
-    (void)printf("Waiting       %s", COUNT_OF(format_number(json, "queued_extents"), "extent"));
+    (void)printf("Waiting       %s in %s", COUNT_OF(degraded_stripe_count(json), "stripe"),
+                 COUNT_OF(format_number(json, "queued_extents"), "extent"));
     format_eta(json);
     (void)printf("\nRebuilt       %s, %s; %s failed\n", COUNT_OF(format_number(json, "rebuilt_extents"), "extent"),
                  format_bytes(format_number(json, "rebuilt_bytes"), amount), COUNT_OF(format_number(json, "failed_extents"), "attempt"));
