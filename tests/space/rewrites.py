@@ -104,7 +104,7 @@ def no_kind_of_job_weakens_data(world):
     upgrade = server.ask("bucket", "upgrade", "bucket")["buckets"][0]["job"]
     server.run("repair", "pause")  # the job marks nothing in its first three seconds
     ballast = [take_space(disk, 4.9) for disk in server.disks[3:]]
-    until(lambda: f"a client's write is narrow: {server.s3().put('bucket', 'probe', TEXT)!r}", lambda: server.s3().put("bucket", "probe", TEXT).status == 200 and
+    until("a client's write is narrow", lambda: server.s3().put("bucket", "probe", TEXT).status == 200 and
           tolerance_of(server, "bucket", "probe").disks == 1)
     server.run("repair", "resume")
     server.run("lifecycle", "add", "bucket", "--id", "wide", "--prefix", "key", "--transition", "1d", "--storage-class", "WIDE",
