@@ -250,7 +250,7 @@ def ranges_of_the_last_release_are_shown_and_repacked(world):
     near(report["partly_used"][0]["bytes"], 1.5 * 30 * MIB, MIB, "the unused bytes")
     equal(parts_of(report)["partly_used"], sum(row["bytes"] for row in report["partly_used"]))
     says(server.run("space"), "in the bucket tiny")
-    says(server.run("space"), "cairn batch repack")
+    true("'cairn batch repack'" in report["advice"][0]["text"], str(report["advice"]))
     equal(job_of(server, "batch", "repack", "s3://tiny", "--dry-run")["done"], 3)
     equal([job_of(server, "batch", "repack", f"s3://{bucket}")["done"] for bucket in (*bodies, "whole", *bodies)], [3, 1, 1, 0, 0, 0, 0])
     parts = parts_of(settled_space(server))
