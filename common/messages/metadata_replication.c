@@ -68,7 +68,9 @@ struct slice meta_replication_rules_prefix(struct slice rules)
         if (dec.failed) {
             return SLICE_EMPTY;
         }
-        common = is_first ? rule.prefix : common;
+        if (is_first) {
+            common = rule.prefix;
+        }
         while (!slice_starts(rule.prefix, common)) {
             common.len--;
         }

@@ -36,7 +36,7 @@ struct job_bytes {
     uint64_t asked_offset;
     bool rewrites_twin;
     bool is_move;           /* what is written replaces stored shards */
-    struct scheme class;    /* of a move, like the next two */
+    struct scheme class;    /* of a move, like the next */
     struct extent replaced; /* of no code if it replaces a whole version */
     struct timer room_timer;
 

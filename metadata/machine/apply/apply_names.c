@@ -134,7 +134,9 @@ static enum errc buckets_mark(struct apply *a, uint64_t end_id)
             a->m->scratch_used = scratch_used;
         }
     }
-    rc = rc == ERRC_OK ? kv->vt->iterator_error(it, a->e) : rc;
+    if (rc == ERRC_OK) {
+        rc = kv->vt->iterator_error(it, a->e);
+    }
     kv->vt->iterator_destroy(it);
     return rc;
 }

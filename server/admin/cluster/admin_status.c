@@ -157,7 +157,9 @@ static enum errc disks_json(const struct admin_query *query, json_t *json, json_
     META_CALL(answer);
     struct disk_reports reports;
     enum errc rc = disk_survey_reports(server, &reports, e);
-    rc = rc == ERRC_OK ? meta_call_map(&server->context, &answer, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = meta_call_map(&server->context, &answer, e);
+    }
     const struct meta_cluster_reply *map = &answer.op.cluster;
     if (rc == ERRC_OK) {
         disk_filesystems_learn(server, map, &reports);

@@ -243,7 +243,9 @@ static unsigned alias_check(struct inquiry *inquiry, struct slice alias)
     char name[KMS_RECORD_NAME_BYTES];
     struct kms_record *stored = NULL;
     struct kms_fault fault = { .trouble = KMS_FINE };
-    alias = slice_starts(alias, slice_str("alias/")) ? slice_skip(alias, strlen("alias/")) : alias;
+    if (slice_starts(alias, slice_str("alias/"))) {
+        alias = slice_skip(alias, strlen("alias/"));
+    }
     kms_alias_record_name(account->canonical_id, alias, name);
     if (kms_store_get(kms_of(inquiry->call.process)->store, name, KMS_FRESH, &stored, &fault) != KMS_GOT) {
         return admin_kms_fail(&fault, inquiry->e);
