@@ -67,7 +67,7 @@ class R2(MockSource):
 class Google(MockSource):
     """The XML API. Every object has a generation, and a deleted key has no live one. It has no tags, and unpacks objects.
 
-    The mock assumes that versionId selects a generation, that the oldest is listed first, and how ?tagging is refused.
+    The mock assumes that versionId is ignored, that the oldest generation is listed first, and how ?tagging is refused.
     """
 
     server, has_tags, has_markers = "UploadServer", False, False
@@ -91,7 +91,10 @@ class Google(MockSource):
     def object_answer(self, method, key, query, headers):
         if query.keys() & {"tagging", "attributes"}:
             return refusal(400, "InvalidArgument")
-        answer = super().object_answer(method, key, {name: value for name, value in query.items() if name != "partNumber"}, headers)
+        if not query.get("generation", "0").isdigit():
+            return refusal(400, "InvalidArgument")
+        query = {name.replace("generation", "versionId"): value for name, value in query.items() if name not in ("partNumber", "versionId")}
+        answer = super().object_answer(method, key, query, headers)
         answer.headers["x-goog-generation"] = answer.headers.pop("x-amz-version-id", None)
         answer.headers = {name.replace("x-amz-meta-", "x-goog-meta-"): value for name, value in answer.headers.items()}
         return transcoded(answer, headers)

@@ -10,16 +10,21 @@ static struct slice number_text(struct s3_call *call, uint64_t number)
     return slice_str(arena_format(&call->arena, "%llu", (unsigned long long)number));
 }
 
-static void version_param(struct s3_call *call, const struct source_request *request)
+static bool names_generation(const struct remote *source, const struct source_request *request)
+{
+    return remote_is_google(source) && request->version_id.len > 0 && !slice_equal_str(request->version_id, "null");
+}
+
+static void version_param(const struct remote *source, struct s3_call *call, const struct source_request *request)
 {
     if (request->version_id.len > 0) {
-        s3_call_param(call, "versionId", request->version_id);
+        s3_call_param(call, names_generation(source, request) ? "generation" : "versionId", request->version_id);
     }
 }
 
-static void request_write(struct s3_call *call, const struct source_request *request)
+static void request_write(const struct remote *source, struct s3_call *call, const struct source_request *request)
 {
-    version_param(call, request);
+    version_param(source, call, request);
     if (request->part_number > 0) {
         s3_call_param(call, "partNumber", number_text(call, request->part_number));
     } else if (request->length > 0) {
@@ -110,17 +115,21 @@ static bool is_unpacked(const struct s3_call *call)
             s3_name_equal(s3_call_answer_header(call, "x-goog-stored-content-encoding"), "gzip"));
 }
 
-static enum errc object_ask(struct remote *source, const struct source_request *request, bool wants_bytes, struct arena *arena,
-                            struct source_object *ret, struct error *e)
+static enum errc object_ask_once(struct remote *source, const struct source_request *request, bool wants_bytes, struct arena *arena,
+                                 struct source_object *ret, struct error *e)
 {
+    uint64_t generation = 0;
     struct error cause = ERROR_INIT;
     S3_CALL(call, wants_bytes ? "GET" : "HEAD", request->bucket, request->key);
     *ret = (struct source_object){ .is_marker = false };
+    if (names_generation(source, request) && !remote_answer_number(request->version_id, &generation)) {
+        return error_set(e, ERRC_NOT_FOUND, "the source has no such version");
+    }
     enum errc rc = odd_key_check(source, request, e);
     if (rc != ERRC_OK) {
         return rc;
     }
-    request_write(&call, request);
+    request_write(source, &call, request);
     rc = (wants_bytes ? remote_download : remote_call)(source, &call, &cause);
     if (is_unpacked(&call)) {
         error_clear(&cause);
@@ -137,6 +146,19 @@ static enum errc object_ask(struct remote *source, const struct source_request *
     }
     rc = source_answer_object(enc_slice(&call.answer_headers), remote_keeps_encoded_words(source), arena, ret, e);
     return rc == ERRC_OK ? answer_check(request, ret, e) : rc;
+}
+
+/* The first answer to a process may be the one that shows that the version has to be asked for in Google's way. */
+static enum errc object_ask(struct remote *source, const struct source_request *request, bool wants_bytes, struct arena *arena,
+                            struct source_object *ret, struct error *e)
+{
+    const bool named_generation = names_generation(source, request);
+    const enum errc rc = object_ask_once(source, request, wants_bytes, arena, ret, e);
+    if (names_generation(source, request) == named_generation) {
+        return rc;
+    }
+    error_clear(e);
+    return object_ask_once(source, request, wants_bytes, arena, ret, e);
 }
 
 enum errc source_head(struct remote *source, const struct source_request *request, struct arena *arena, struct source_object *ret,
@@ -160,7 +182,7 @@ enum errc source_tags(struct remote *source, const struct source_request *reques
     S3_CALL(call, "GET", request->bucket, request->key);
     object->attributes.tags = SLICE_EMPTY;
     s3_call_param(&call, "tagging", SLICE_EMPTY);
-    version_param(&call, request);
+    version_param(source, &call, request);
     enum errc rc = remote_call(source, &call, &cause);
     if (rc != ERRC_OK) {
         object->lacks_tagging = object->tag_count == 0 && (call.status == 501 || s3_call_has_code(&call, "NotImplemented") ||
@@ -186,7 +208,7 @@ static enum errc lock_part_fetch(struct remote *source, const struct source_requ
     struct error cause = ERROR_INIT;
     S3_CALL(call, "GET", request->bucket, request->key);
     s3_call_param(&call, part == META_SET_HOLD ? "legal-hold" : "retention", SLICE_EMPTY);
-    version_param(&call, request);
+    version_param(source, &call, request);
     const enum errc rc = remote_call(source, &call, &cause);
     if (rc == ERRC_OK) {
         return source_answer_lock(enc_slice(&call.answer), part, attributes, e);
@@ -213,7 +235,7 @@ static enum errc subresource_try(struct remote *source, const struct source_requ
     if (name != NULL) {
         s3_call_param(&call, name, SLICE_EMPTY);
     }
-    version_param(&call, request);
+    version_param(source, &call, request);
     const enum errc rc = remote_call(source, &call, NULL);
     return call.status == 500 ? ERRC_UNAVAILABLE : rc; /* unlike a 400, it does not show that the request was authorized */
 }
@@ -248,7 +270,7 @@ static bool parts_list(struct remote *source, const struct source_request *reque
     for (uint32_t count = 0, added; count < object->part_count; count += added) {
         S3_CALL(call, "GET", request->bucket, request->key);
         s3_call_param(&call, "attributes", SLICE_EMPTY);
-        version_param(&call, request);
+        version_param(source, &call, request);
         s3_call_header(&call, "x-amz-object-attributes", slice_str("ObjectParts"));
         s3_call_header(&call, "x-amz-part-number-marker", number_text(&call, last));
         if (remote_call(source, &call, NULL) != ERRC_OK) {

@@ -40,6 +40,7 @@ struct edition {
     unsigned idle_count, open_count;
     sem_t turns;                 /* for throttled calls */
     atomic_bool has_generations; /* as in struct remote_listing */
+    atomic_bool is_google;
     _Atomic uint64_t paid_until_ns, replicas_paid_until_ns, total_paid_until_ns;
     _Atomic uint64_t held_until_ns; /* the remote has asked for a pause */
 };
@@ -489,9 +490,22 @@ static enum errc call_send(struct remote *remote, struct s3_call *call, bool is_
     return ERRC_OK;
 }
 
+static void service_note(struct remote *remote, const struct s3_call *call)
+{
+    if (s3_call_answer_header(call, "x-goog-generation").len > 0 || s3_name_equal(s3_call_answer_header(call, "Server"), "UploadServer")) {
+        atomic_store(&remote->edition->is_google, true);
+    }
+}
+
+bool remote_is_google(const struct remote *remote)
+{
+    return atomic_load(&remote->edition->is_google);
+}
+
 enum errc remote_call(struct remote *remote, struct s3_call *call, struct error *e)
 {
     const enum errc rc = call_send(remote, call, false, e);
+    service_note(remote, call);
     turn_give(remote);
     return rc;
 }
@@ -533,6 +547,7 @@ enum errc remote_download(struct remote *remote, struct s3_call *call, struct er
 {
     remote->held = SLICE_EMPTY;
     const enum errc rc = call_send(remote, call, true, e);
+    service_note(remote, call);
     if (rc == ERRC_OK && !remote_answer_number(s3_call_answer_header(call, "Content-Length"), &remote->left_bytes)) {
         return error_set(e, ERRC_CORRUPT, "the remote's answer has no Content-Length");
     }

@@ -50,6 +50,8 @@ MUST_CHECK enum errc remote_open_with(struct remote_pool *pool, const struct tar
 void remote_close(struct remote *remote);
 /* Whether this store keeps the values of user metadata exactly as the source sends them. */
 bool remote_keeps_encoded_words(const struct remote *remote);
+/* Whether an answer to this process has shown it to be Google Cloud Storage. */
+bool remote_is_google(const struct remote *remote);
 const char *remote_name_of(const struct remote *remote);
 struct s3_link_config *remote_link_config(struct remote *remote); /* a change of its timeout lasts until it is closed */
 unsigned remote_parallel(const struct remote *remote);
