@@ -9,9 +9,12 @@ import concurrent.futures
 import json
 import os
 import re
+import shutil
 import socket
 import ssl
 import subprocess
+
+import yaml
 
 from tests.harness import process
 from tests.harness.counter import equal, true
@@ -19,7 +22,7 @@ from tests.harness.ports import free_ports
 from tests.harness.server_world import has, run_cases
 from tests.harness.waiting import until
 from tests.kubernetes.control_plane import program
-from tests.kubernetes.release import CHART
+from tests.kubernetes.release import CHART, hooks_of
 
 KEYS = {f"CAIRN_{root}{name}_KEY": value for root in ("", "ROOT_") for name, value in (("ACCESS", "root"), ("SECRET", "root-secret"))}
 HOST = "LocalHost"  # a name that is looked up; "localhost" is known without that
@@ -85,6 +88,24 @@ def roles_is_a_synonym_of_cluster(_):
     roles, cluster = (helm("template", "cairn", CHART, "--set", f"{values},mode={mode}") for mode in ("roles", "cluster"))
     has(roles.stdout, "name: cairn-voter\n", roles.stderr)
     equal(roles.stdout, cluster.stdout, "the objects")
+
+
+def the_first_hook_needs_nothing_installed(_):
+    """Argo CD runs it before it creates anything. run_kubernetes.py does that on real kubelets."""
+    for mode in ("machines", "roles,tls.voters=true"):
+        text = helm("template", "cairn", CHART, "--set", f"{EVERYTHING},mode={mode}").stdout
+        [job] = [each for each in yaml.safe_load_all(text) if each and "pre-upgrade" in hooks_of(each)]
+        pod = job["spec"]["template"]["spec"]
+        [container] = pod["containers"]
+        references = [source for variable in container["env"] for source in variable.get("valueFrom", {}).values()]
+        references += [volume["secret"] for volume in pod["volumes"]]
+        equal([each.get("optional") for each in references], [True] * 4, "whether what the pod refers to is optional")
+        true("serviceAccountName" not in pod, "the pod needs no account")
+        words = container["command"] + container["args"]
+        equal(subprocess.run(words, env={"PATH": "/bin"}, capture_output=True, check=False).returncode, 0, "with nothing installed")
+        done = subprocess.run([shutil.which(words[0]), *words[1:]], env={"PATH": "/none", "INSTALLED": "{}"}, capture_output=True,
+                              text=True, check=False)
+        has(done.stderr, "cairn: not found", "with a release installed, it asks the store")
 
 
 def chart_is_of_this_release(world):
@@ -179,5 +200,5 @@ def a_turned_link_renews_the_certificate(world):
 
 if __name__ == "__main__":
     run_cases("chart", {case.__name__: case for case in (
-        chart_renders, roles_is_a_synonym_of_cluster, chart_is_of_this_release, contradictions_are_refused,
-        voters_find_one_another_by_name, wrong_lines_are_refused, a_turned_link_renews_the_certificate)})
+        chart_renders, roles_is_a_synonym_of_cluster, the_first_hook_needs_nothing_installed, chart_is_of_this_release,
+        contradictions_are_refused, voters_find_one_another_by_name, wrong_lines_are_refused, a_turned_link_renews_the_certificate)})

@@ -3,6 +3,8 @@ import base64
 import json
 import os
 
+import yaml
+
 from tests.harness.s3http import S3
 from tests.harness.server_world import ROOT
 from tests.harness.waiting import until
@@ -35,6 +37,26 @@ class Release:
         said = self.helm(verb, CHART, *self.files, *(f"--set-json={key}={json.dumps(value)}" for key, value in wanted.items()))
         self.values = wanted
         return said
+
+    def sync(self, values):
+        """A MOCK of Argo CD, as its manual describes it: it only renders the chart, and runs the hooks of install and upgrade alike."""
+        self.values |= values
+        text = self.plane.helm("template", "cairn", CHART, "--namespace", self.namespace,
+                               *(f"--set-json={key}={json.dumps(value)}" for key, value in self.values.items()))
+        objects = [each for each in yaml.safe_load_all(text) if each]
+        self._run_hooks(objects, "pre")
+        self.kubectl("apply", "--filename=-", stdin=yaml.safe_dump_all(each for each in objects if not hooks_of(each)))
+        self.wait_ready()
+        self._run_hooks(objects, "post")
+
+    def _run_hooks(self, objects, phase):
+        jobs = [each for each in objects if hooks_of(each) & {f"{phase}-install", f"{phase}-upgrade"}]
+        for job in sorted(jobs, key=lambda each: int(each["metadata"]["annotations"]["helm.sh/hook-weight"])):
+            name = job["metadata"]["name"]
+            self.kubectl("delete", "job", name, "--ignore-not-found")
+            self.kubectl("apply", "--filename=-", stdin=json.dumps(job))
+            until(f"{name} ends", lambda name=name: self.get("job", name)["status"].keys() & {"succeeded", "failed"}, WAIT_S)
+            assert "succeeded" in self.get("job", name)["status"], self.kubectl("logs", f"job/{name}", "--all-containers")
 
     def refusal(self, values):
         try:
@@ -79,6 +101,10 @@ class Release:
                 lines.append(self.kubectl("logs", pod["metadata"]["name"], "--all-containers", "--prefix", "--tail=6", "--ignore-errors",
                                           status=None))
         return "".join(lines)
+
+
+def hooks_of(manifest):
+    return set((manifest["metadata"].get("annotations") or {}).get("helm.sh/hook", "").split(",")) - {""}
 
 
 def is_ready(pod):

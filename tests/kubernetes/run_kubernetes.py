@@ -171,6 +171,28 @@ def three_machines(world):
     release.helm("uninstall")
 
 
+def syncs_as_argo_cd_does(world):
+    """With a mock of Argo CD. Its first sync creates the root keys too, so the first hook cannot have them."""
+    common = {"image.repository": "cairn", "rootKeys.accessKey": "argo-root", "rootKeys.secretKey": "argo-root-secret",
+              "buckets.logs.versioning": True}
+    release = world.release = Release(world.plane, "argo-machines")
+    release.sync(common | {"mode": "machines", "machines.replicas": 4})
+    equal(release.connector()().put("logs", "one", b"kept").status, 200, "an upload")
+    release.sync({})
+    try:
+        release.sync({"machines.replicas": 3})
+    except AssertionError as error:
+        true("cairn machine remove cairn-machine-3" in str(error), f"the hook names the remedy: {error}")
+    equal(machines_in(release), ["online"] * 4, "machines after a sync that would drop a member")
+    world.plane.kubectl("delete", "namespace", release.namespace)
+    release = world.release = Release(world.plane, "argo-roles")
+    release.kubectl("create", "secret", "generic", "storage", "--from-literal=storageKey=argo-storage-secret-of-this-test-0123456")
+    release.sync(common | SMALL | {"mode": "roles", "storage.existingSecret": "storage"})
+    release.sync({})
+    assert_whole(release)
+    world.plane.kubectl("delete", "namespace", release.namespace)
+
+
 def installs(world):
     with open(os.path.join(ROOT, "docs", "reference", "separate-roles.md"), encoding="utf-8") as f:
         page = re.search(r"```yaml\n(# cairn.yaml\n.*?)```", f.read(), re.DOTALL).group(1)
@@ -399,7 +421,7 @@ def kubeconform_agrees(world):
     true("mountPoint" in schemas.faults(folder, objects.replace("readOnlyRootFilesystem", "mountPoint")), "an unknown field is found")
 
 
-ALONE = (takes_every_object, kubeconform_agrees, one_server, three_machines)
+ALONE = (takes_every_object, kubeconform_agrees, one_server, three_machines, syncs_as_argo_cd_does)
 IN_TURN = (installs, loses_the_leaders_machine, loses_a_machine_with_all_roles, evicts_one_at_a_time, upgrades, scales_up,
            a_rollback_times_out, scales_down, rolls_back, changes_the_root_keys, starts_all_at_once, stays_within_its_memory,
            loses_a_machine_for_good)

@@ -257,6 +257,17 @@ def runs_the_lines_of_init_containers(image):
     one_start(image, image.volume(), work, arguments=["minio", "server", "/data"], env=[*MINIO_KEYS, "MINIO_REGION=eu-west-1"])
 
 
+def ignores_a_proxy_for_loopback(image):
+    """Docker copies its client's proxy settings into containers. Nothing listens at this proxy's address."""
+    def work(container):
+        for line in ("mc ready local", "mc alias set s http://localhost:9000 imagetest imagetestsecret && mc ready s && mc mb s/one"):
+            done = container.run("sh", "-c", line)
+            assert done.returncode == 0, done
+
+    proxies = [f"{name}=http://127.0.0.1:9" for name in ("http_proxy", "https_proxy", "ALL_PROXY")]
+    one_start(image, image.volume(), work, arguments=["minio", "server", "/data"], env=[*MINIO_KEYS, *proxies, "no_proxy=example.org"])
+
+
 def runs_the_page_on_tests(image):
     page = section("docs/guides/clients.md") + section("docs/reference/clients.md")
     setup = re.search(r"- \|\n(.*?)```", page, re.S).group(1).replace("//s3:", "//127.0.0.1:")
@@ -310,7 +321,7 @@ def says_what_the_dockerfile_says(image):
 
 CASES = (serves_as_root, serves_as_any_user, names_the_owner_of_a_volume, is_unhealthy_where_nothing_serves, takes_the_command_of_minio,
          says_what_the_dockerfile_says, has_what_scripts_call, takes_another_authority, runs_the_start_files_of_minio,
-         moves_its_admin_port, runs_the_lines_of_init_containers, runs_the_page_on_tests)
+         moves_its_admin_port, runs_the_lines_of_init_containers, ignores_a_proxy_for_loopback, runs_the_page_on_tests)
 
 
 def containers_run():

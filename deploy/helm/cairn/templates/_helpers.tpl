@@ -119,6 +119,24 @@ labels: {{- include "cairn.labels" (initial .) | nindent 2 }}
 {{- end }}
 {{- end }}
 
+{{/*
+Argo CD runs a pre-upgrade hook before every sync, even the first, and never says that it upgrades. The hook's pod must then start
+although the release's Secrets may be missing, and end at once. The release's ConfigMap shows that something is installed.
+(root, the pod's variables or volumes)
+*/}}
+{{- define "cairn.mayBeFirst" -}}
+{{- if (first .).Release.IsUpgrade }}{{ last . }}
+{{- else }}{{ regexReplaceAll "(secretKeyRef|secret): [{]" (last .) "${0}optional: true, " }}{{ end }}
+{{- end }}
+
+{{- define "cairn.installedVariable" -}}
+- {name: INSTALLED, valueFrom: {configMapKeyRef: {name: {{ include "cairn.fullname" . }}, key: fixed, optional: true}}}
+{{- end }}
+
+{{- define "cairn.endUnlessInstalled" -}}
+[ -n "${INSTALLED-}" ] || { echo "Nothing is installed yet."; exit 0; }
+{{- end }}
+
 {{/* What changes with the number of voters comes from the ConfigMap, so that no pod is restarted for it. */}}
 {{- define "cairn.places" -}}
 - name: POD

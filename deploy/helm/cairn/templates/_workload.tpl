@@ -55,7 +55,7 @@ spec:
   command: [sh, -euc]
   args:
     - |
-      node=$(curl -fsS -m 30 --cacert /api/ca.crt -H "Authorization: Bearer $(cat /api/token)" \
+      node=$(curl -fsS --noproxy '*' -m 30 --cacert /api/ca.crt -H "Authorization: Bearer $(cat /api/token)" \
           "https://kubernetes.default.svc/api/v1/nodes/$MACHINE?pretty=true")
       zone=$(printf '%s\n' "$node" | grep -F "\"$LABEL\": \"" | head -n 1 | cut -d '"' -f 4)
       [ -n "$zone" ] || { echo "machine $MACHINE has no label $LABEL" >&2; exit 1; }

@@ -19,7 +19,7 @@ data:
           command: [sh, -euc]
           args:
             - |
-              until curl -sS -m 10 -o /dev/null {{ if $tls }}--cacert /tls/ca.crt {{ end }}{{ include "cairn.s3" . }}; do sleep 2; done
+              until curl -sS --noproxy '*' -m 10 -o /dev/null {{ if $tls }}--cacert /tls/ca.crt {{ end }}{{ include "cairn.s3" . }}; do sleep 2; done
               {{- if and (ne .Values.mode "single") (or .Release.IsInstall .Values.upgrade.requireFullStrength) }}
               cairn status --wait={{ .Values.upgrade.wait }} --admin={{ include "cairn.admin" . }}{{ if or .Values.tls.voters (and $tls (eq .Values.mode "machines")) }} --ca=/tls/ca.crt{{ end }}
               {{- end }}

@@ -13,6 +13,7 @@
           command: [sh, -euc]
           args:
             - |
+              {{ include "cairn.endUnlessInstalled" $ }}
               members=$(cairn machine list --json)
               for number in $(seq {{ $.Values.machines.replicas }} 63); do
                   pod={{ include "cairn.fullname" $ }}-machine-$number
@@ -25,10 +26,12 @@
               echo "Waiting for full redundancy: see 'cairn status'."
               cairn status --wait={{ $.Values.upgrade.wait }} --spread
               {{- end }}
-          env: {{- include "cairn.adminVariables" (list $ $tls) | nindent 12 }}
+          env:
+            {{- include "cairn.installedVariable" $ | nindent 12 }}
+            {{- include "cairn.mayBeFirst" (list $ (include "cairn.adminVariables" (list $ $tls))) | nindent 12 }}
       {{- if $tls }}
           volumeMounts: [{name: tls, mountPath: /tls}]
-      volumes: [{{ include "cairn.caVolume" $tls }}]
+      volumes: [{{ include "cairn.mayBeFirst" (list $ (include "cairn.caVolume" $tls)) }}]
       {{- end }}
 {{- end }}
 {{- end }}

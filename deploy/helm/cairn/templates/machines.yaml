@@ -44,7 +44,7 @@
                 - |
                   is_redundant() { cairn status --wait=1s --spread >/dev/null; }
                   others_serve() { timeout 3 bash -c ':>/dev/tcp/{{ $name }}/9000' 2>/dev/null; }
-                  curl -sSk -m 5 --fail-with-body "$CAIRN_ADMIN/readyz"
+                  curl -sSk --noproxy '*' -m 5 --fail-with-body "$CAIRN_ADMIN/readyz"
                   if [ ! -e /run/cairn/was-ready ] && { others_serve || others_serve; }; then
                       is_redundant
                       sleep 3 # writes that began without this pod may still arrive

@@ -11,6 +11,13 @@
       containers:
         - name: resize
           {{- include "cairn.container" (list $ $.Values.helperResources) | nindent 10 }}
+          command:
+            - sh
+            - -euc
+            - |
+              {{ include "cairn.endUnlessInstalled" $ }}
+              exec cairn "$@"
+            - sh
           args:
             - cluster
             - resize
@@ -26,10 +33,12 @@
             {{- else if and (eq $job "prepare") $.Values.upgrade.requireFullStrength }}
             - --full-strength
             {{- end }}
-          env: {{- include "cairn.keys" (list $ "CAIRN") | nindent 12 }}
+          env:
+            {{- include "cairn.installedVariable" $ | nindent 12 }}
+            {{- include "cairn.mayBeFirst" (list $ (include "cairn.keys" (list $ "CAIRN"))) | nindent 12 }}
       {{- if $tls }}
           volumeMounts: [{name: tls, mountPath: /tls}]
-      volumes: [{{ include "cairn.caVolume" $tls }}]
+      volumes: [{{ include "cairn.mayBeFirst" (list $ (include "cairn.caVolume" $tls)) }}]
       {{- end }}
 {{- end }}
 {{- end }}
