@@ -101,6 +101,7 @@ struct dirs_look {
     atomic_bool is_settled;            /* no disk of `cairn server` is offline or given up */
     struct cluster_watch *watch;       /* of `cairn server`; NULL until the first look */
     atomic_uint_fast64_t again_ns;     /* not before */
+    int unmount_fds[SERVER_DIRS_MAX];  /* dir_release.c; 0: none */
 };
 
 struct server {

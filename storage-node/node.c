@@ -521,10 +521,31 @@ static void disk_check_stall(struct node_disk *disk)
     }
 }
 
+static void disk_close_when_idle(struct node_disk *disk)
+{
+    if (!disk->close_posted && atomic_load(&disk->opened) && atomic_load(&disk->pending) == 0) {
+        disk->close_posted = true;
+        disk_close_start(disk);
+    }
+}
+
+/* An open file would keep the operator from unmounting it. Its threads stay, to look for its return. */
+static void disk_let_go(struct node_disk *disk)
+{
+    if (!disk->scrub_is_stopped) {
+        disk->scrub_is_stopped = true;
+        scrub_set(disk, 0);
+    }
+    disk_close_when_idle(disk);
+}
+
 static void disk_watch(struct node_disk *disk)
 {
     disk_check_stall(disk);
     disk_check_hang(disk);
+    if (disk_state(disk) == DISK_FENCED) {
+        disk_let_go(disk);
+    }
     if (!atomic_exchange(&disk->care_posted, true)) {
         atomic_fetch_add(&disk->pending, 1);
         disk->care.tick.run = care_tick;
@@ -538,11 +559,8 @@ static bool disk_wind_down(struct node_disk *disk)
     if (!atomic_exchange(&disk->closing, true)) {
         scrub_set(disk, 0);
     }
-    if (!disk->close_posted && atomic_load(&disk->opened) && atomic_load(&disk->pending) == 0) {
-        disk->close_posted = true;
-        disk_close_start(disk);
-    }
-    return atomic_load(&disk->closed);
+    disk_close_when_idle(disk);
+    return atomic_load(&disk->closed) && atomic_load(&disk->pending) == 0; /* a fenced one is still looked at after it has closed */
 }
 
 /* A disk that returned is opened anew, in its old place. */
@@ -743,6 +761,30 @@ bool node_disk_gone(struct node *node, struct disk_id id, bool *ret_displaced)
     bool gone = disk != NULL && disk_state(disk) == DISK_FENCED && atomic_load(&disk->gone);
     *ret_displaced = gone && atomic_load(&disk->displaced);
     return gone;
+}
+
+bool node_disk_is_let_go(struct node *node, struct disk_id id, bool *ret_is_back)
+{
+    const struct node_disk *disk = node_disk_find(node, id);
+    const bool is_let_go = disk != NULL && disk_state(disk) == DISK_FENCED && atomic_load(&disk->closed);
+    *ret_is_back = is_let_go && atomic_load(&disk->is_back);
+    return is_let_go;
+}
+
+void node_disk_was_unmounted(struct node *node, struct disk_id id)
+{
+    struct node_disk *disk = node_disk_find(node, id);
+    if (disk != NULL && disk_state(disk) == DISK_FENCED) {
+        atomic_store(&disk->gone, true);
+    }
+}
+
+void node_disk_reopen(struct node *node, struct disk_id id)
+{
+    struct node_disk *disk = node_disk_find(node, id);
+    if (disk != NULL && atomic_load(&disk->is_back) && !atomic_load(&disk->closing)) {
+        atomic_store(&disk->returned, true);
+    }
 }
 
 enum errc node_scrub_start(struct node *node, struct disk_id id, uint64_t bytes_per_second)

@@ -49,7 +49,7 @@ struct node_disk_config {
 
 struct node_callbacks {
     /* A disk came into service (ONLINE, FULL), left it (FENCED) or was removed (ABSENT). One that is FENCED comes into service
-     * again when its folder had gone and returns. `reason` is borrowed for the call; empty where there is nothing to explain. */
+     * again by node_disk_reopen(). `reason` is borrowed for the call; empty where there is nothing to explain. */
     void (*on_disk_state)(void *data, struct disk_id disk, enum disk_state state, const char *reason);
     /* A stored shard does not match its checksums; found by a read, by scrub or at the start. A zero extent
      * says that damage was found in the log whose shards cannot be named: compare all of the disk. */
@@ -92,6 +92,14 @@ uint64_t node_disk_dead_bytes(struct node *node, struct disk_id disk); /* that c
 /* Is it out of service, and its folder gone? *ret_displaced: another disk of the cluster is there. It does not touch the disk, which
  * may hang: its own thread looks once a second. */
 bool node_disk_gone(struct node *node, struct disk_id disk, bool *ret_displaced);
+/* Is it fenced, with all its files closed? That takes a few seconds, or until a call that hangs has returned.
+ * *ret_is_back: its folder had gone, and is there again. */
+bool node_disk_is_let_go(struct node *node, struct disk_id disk, bool *ret_is_back);
+/* Counts as its folder having gone, for a fenced disk that was mounted again between two looks. */
+void node_disk_was_unmounted(struct node *node, struct disk_id disk);
+/* Opens a disk that is back, as a restart would; on_disk_state tells the end. The caller must hold the folder's lock. It must not
+ * call node_disk_remove() at the same time. */
+void node_disk_reopen(struct node *node, struct disk_id disk);
 
 /* Starts (or goes on with) scrubbing: every shard is read and checked, again and again, at about
  * `bytes_per_second`, or faster if scrub_period_ms requires it; 0 stops.

@@ -351,14 +351,13 @@ void care_reclaim(struct node_disk *disk)
 }
 
 /*
- * A fenced disk whose folder went (unmounted, moved, shut off) and is there again begins another life, as with a restart. One
+ * A fenced disk whose folder went (unmounted, moved, shut off) and is there again may be opened anew, as by a restart. One
  * whose folder stayed does not come back by itself: a write or a sync of it failed, and the next one may too.
  */
 static void care_look_for_return(struct node_disk *disk)
 {
-    if (disk_folder_is_there(disk) && atomic_load(&disk->gone)) {
-        atomic_store(&disk->returned, true);
-    }
+    const bool was_gone = atomic_load(&disk->gone); /* first: a look that began before an unmount proves no return */
+    atomic_store(&disk->is_back, disk_folder_is_there(disk) && was_gone && atomic_load(&disk->closed));
 }
 
 void care_tick(struct task *task)

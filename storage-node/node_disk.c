@@ -404,6 +404,7 @@ static void disk_close_log(struct node_disk *disk, void *data)
         watch_end(&disk->watch, call);
         disk->kv = NULL;
     }
+    segments_close_files(disk->env, disk->segments);
     atomic_store(&disk->closed, true);
 }
 
@@ -423,6 +424,6 @@ static void disk_close_data(struct node_disk *disk, void *data)
 
 void disk_close_start(struct node_disk *disk)
 {
-    ASSERT(atomic_load(&disk->closing));
+    ASSERT(atomic_load(&disk->closing) || disk_state(disk) == DISK_FENCED);
     disk_post(disk, disk->data_executor, disk_close_data, NULL);
 }

@@ -209,9 +209,11 @@ struct node_disk {
     atomic_bool closed;                /* files are closed */
     bool removed;                      /* home: node_disk_remove(), or it returned */
     atomic_bool gone;                  /* its folder was seen to be missing, or to be another's */
-    atomic_bool returned;              /* fenced, its folder went and is back: to be closed and opened anew */
+    atomic_bool is_back;               /* fenced and closed; its folder went, and was there again at the last look */
+    atomic_bool returned;              /* node_disk_reopen(): to be opened anew */
     atomic_bool displaced;             /* fenced, and another disk of the cluster is in its folder */
     bool close_posted;                 /* home */
+    bool scrub_is_stopped;             /* home: because it is fenced */
     struct node_disk *next_removed;    /* home */
     struct task remove_task;
     atomic_bool care_posted;           /* a tick is queued or runs */

@@ -159,19 +159,31 @@ char *segment_path(const struct node_disk *disk, uint64_t number)
     return mem_format("%s/%016llx.seg", disk->segments_path, (unsigned long long)number);
 }
 
-void segment_free(struct env *env, struct segment *segment)
+static void segment_close_files(struct env *env, struct segment *segment)
 {
-    if (segment == NULL) {
-        return;
-    }
     if (segment->direct != NULL) {
         env->vt->close(env, segment->direct);
+        segment->direct = NULL;
     }
-    struct env_file *file = atomic_load(&segment->file);
+    struct env_file *file = atomic_exchange(&segment->file, NULL);
     if (file != NULL) {
         env->vt->close(env, file);
     }
-    mem_free(segment);
+}
+
+void segment_free(struct env *env, struct segment *segment)
+{
+    if (segment != NULL) {
+        segment_close_files(env, segment);
+        mem_free(segment);
+    }
+}
+
+void segments_close_files(struct env *env, struct segments *segments)
+{
+    for (struct segment *segment = segments_next(segments, 1); segment != NULL; segment = segments_next(segments, segment->number + 1)) {
+        segment_close_files(env, segment);
+    }
 }
 
 static enum errc header_read(struct node_disk *disk, struct env_file *file, const char *path, struct segment_header *ret, struct error *e)

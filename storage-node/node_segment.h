@@ -86,6 +86,7 @@ struct node_disk;
 struct segments *segments_create(void);
 /* Closes the files; nobody may use the table any more. */
 void segments_destroy(struct env *env, struct segments *segments);
+void segments_close_files(struct env *env, struct segments *segments); /* when nothing reads or writes them any more */
 
 /* Any thread, between grace_enter() and grace_leave() or on the executor that retires. NULL: none. */
 struct segment *segments_find(struct segments *segments, uint64_t number);

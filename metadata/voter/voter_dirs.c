@@ -135,6 +135,34 @@ void voter_mirror_become(struct voter *voter, unsigned index, enum voter_mirror_
     mirror->condemned = false;
 }
 
+struct log_closing {
+    struct task task;
+    struct env *env;
+    struct env_file *segment;
+};
+
+static void log_closing_run(struct task *task)
+{
+    struct log_closing *closing = container_of(task, struct log_closing, task);
+    closing->env->vt->close(closing->env, closing->segment);
+    mem_free(closing);
+}
+
+/* An open file would keep the operator from unmounting the disk. Closing it may hang, so the mirror's own thread does that. */
+void voter_mirrors_let_go(struct voter *voter)
+{
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        struct voter_mirror *mirror = &voter->dirs.mirrors[i];
+        if (mirror->state != MIRROR_FAILED || mirror->mirror.segment == NULL || mirror->executor == NULL) {
+            continue;
+        }
+        struct log_closing *closing = mem_alloc(sizeof(*closing));
+        *closing = (struct log_closing){ .task.run = log_closing_run, .env = voter->env, .segment = mirror->mirror.segment };
+        mirror->mirror.segment = NULL;
+        executor_post(mirror->executor, &closing->task);
+    }
+}
+
 void voter_mirror_retire(struct voter *voter, unsigned index)
 {
     ASSERT(voter->dirs.mirrors[index].state == MIRROR_LIVE && voter_live_count(voter) > 1);

@@ -88,6 +88,12 @@ static void restart(struct voter *voter, struct start *start)
     }
 }
 
+static bool store_is_on_dead_disk(const struct voter *voter, const struct start *start)
+{
+    const struct voter_store *store = voter->stores.now != NULL ? voter->stores.now : voter->stores.retired;
+    return store != NULL && start->state_rc[store->mirror] == ERRC_IO;
+}
+
 /* The voter is dead: it starts again if enough DIRs are readable. */
 static void revive(struct voter *voter)
 {
@@ -99,6 +105,8 @@ static void revive(struct voter *voter)
     voter->life.quiet = false;
     if (enough && voter_store_drop(voter)) {
         restart(voter, start);
+    } else if (store_is_on_dead_disk(voter, start)) {
+        (void)voter_store_drop(voter); /* its files would keep the disk from being mounted again. False: the next round goes on */
     }
     start_free(start);
 }

@@ -344,6 +344,9 @@ static void entries_make(struct voter *voter)
 static void write_begin(struct voter *voter)
 {
     bool may_replace = voter->join.mirror < 0 && !voter->checkpoints.under_way;
+    if (may_replace) {
+        voter_mirrors_let_go(voter);
+    }
     while (may_replace && voter->dirs.replacement_count > 0 && !voter->dirs.fence_wanted) { /* what changes something wants a generation */
         voter_replace_apply(voter);
     }

@@ -103,6 +103,7 @@ void voter_generation_raft(struct voter *voter, uint64_t term, uint64_t vote, co
 void voter_generation_next(struct voter *voter); /* number, nonce and flags of the DIRs as they stand now */
 void voter_generation_done(struct voter *voter); /* it is durable */
 
+void voter_mirrors_let_go(struct voter *voter);                /* idle: closes the logs of those that failed */
 void voter_mirror_retire(struct voter *voter, unsigned index); /* idle: the DIR stays in service, without the log */
 
 /* voter_space.c */

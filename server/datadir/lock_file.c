@@ -21,6 +21,18 @@ bool lock_file_is(struct env *env, const char *folder, struct env_file *lock)
     return same;
 }
 
+bool lock_file_can_be_opened(struct env *env, const char *folder)
+{
+    char *path = mem_format("%s/lock", folder);
+    struct env_file *file = NULL;
+    const enum errc rc = env->vt->open(env, path, 0, &file, NULL);
+    if (rc == ERRC_OK) {
+        env->vt->close(env, file);
+    }
+    mem_free(path);
+    return rc == ERRC_OK || rc == ERRC_LIMIT; /* this process has no descriptor left, which says nothing about the disk */
+}
+
 /* *ret_lock stays NULL where the lock that was taken is no longer the folder's. */
 static enum errc attempt(struct env *env, const char *folder, const char *path, const char *user,
                          struct env_file **ret_lock, struct error *e)

@@ -60,6 +60,7 @@ class Container:
         self.machine, self.cgroup, self.root = machine, cgroup / machine.name, machine.folder / "root"
         self.console = machine.logs / f"{machine}-console.log"
         self.nspawn = self.init_pid = None
+        self.devices = []  # block devices that it may mount
         self._make_system()
         self._install_cairn()
 
@@ -96,6 +97,7 @@ class Container:
 
     def _nspawn_words(self, *words):
         disks = [f"--bind={disk}:{SHELF}/{disk.name}" for disk in self.machine.disks]
+        disks += [f"--bind={device}" for device in self.devices]
         return ["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', self.cgroup, "systemd-nspawn", "--quiet", "--register=no",
                 "--keep-unit", "--settings=no", "--link-journal=no", "--resolv-conf=off", "--timezone=off", "--console=pipe",
                 f"--machine={self}", f"--directory={self.root}", f"--network-namespace-path=/run/netns/{self.machine.network.namespace}",

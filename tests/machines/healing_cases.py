@@ -1,9 +1,7 @@
 """How a cluster of machines that run one command grows, shrinks, heals and restarts."""
-import fcntl
 import os
 import shutil
 import signal
-import struct
 import subprocess
 
 from tests.harness.counter import NeedsPrivilege, equal
@@ -12,13 +10,12 @@ from tests.machines.client import BUCKET, ONE_CALL, S3_PORT, SHAPES, STREAMED, C
 from tests.machines.cluster import ADMIN_PORT
 from tests.machines.founding_cases import fill_single_server, refusal
 from tests.machines.load import Load
+from tests.machines.loop_disk import shut_down
 from tests.machines.machine import insert, pull
 from tests.machines.rig import ACCESS_KEY, SECRET_KEY
 from tests.machines.supervised import (SERVER, add_disk, await_log, children_of, log_of, publish_names, running_machines, stopped_machines,
                                        wipe)
 from tests.machines.survival import assert_ok, assert_readable, without
-
-EXT4_SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
 
 
 def disk_ids(cluster):
@@ -69,9 +66,7 @@ def a_voter_leaves_a_disk_that_returns_errors():
         cluster.await_mirrors()
         with cluster.under_load():
             ids, voter = disk_ids(cluster), cluster.voter_ids()["m1"]
-            descriptor = os.open(disk, os.O_RDONLY)
-            fcntl.ioctl(descriptor, EXT4_SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
-            os.close(descriptor)
+            shut_down(disk)
             until("m1 has one mirror", lambda: cluster.voter_mirrors().get("m1") == 1)
             subprocess.run(["umount", "--lazy", disk], check=True)  # uncovers an empty disk
             await_new_disk(cluster, disk, ids)

@@ -4,13 +4,16 @@
     tests/machines/systemd_boot.py [--list | CASE...]
 """
 import contextlib
+import json
 import re
 import sys
 
 from tests.harness.counter import Counter, choose, equal, true
+from tests.harness.paths import ROOT
 from tests.harness.waiting import until
 from tests.machines.containers import SHELF, containers_on
 from tests.machines.layout import Layout
+from tests.machines.loop_disk import XFS, loop_devices
 from tests.machines.network_cases import run_on
 from tests.machines.rig import ACCESS_KEY, SECRET_KEY, Rig
 from tests.machines.supervised import SupervisedCluster
@@ -168,8 +171,61 @@ def disks_may_come_after_late_addresses():
             mount_disks(container)
 
 
+def manual_override():
+    [line] = re.findall(r"(?m)^    (ReadWritePaths=.*)", (ROOT / "docs/reference/install.md").read_text())
+    return f"[Service]\n{line}\n"
+
+
+def disk_states(container):
+    disks = json.loads(container.run(f"CAIRN_ACCESS_KEY={ACCESS_KEY} CAIRN_SECRET_KEY={SECRET_KEY} cairn disk list --json"))["disks"]
+    return sorted(disk["state"] for disk in disks)
+
+
+def await_disks(container, *states):
+    until(lambda: f"the disks are {states}: {container.journal('--lines=20')}", lambda: disk_states(container) == sorted(states),
+          pause_seconds=1)
+
+
+def a_dead_disk_does_not_stop_the_unit():
+    """A single server with the manual's line for /mnt. An XFS disk shuts down, is mounted again, dies again and is left out."""
+    with Rig(Layout("3,1")) as rig:
+        machine = rig.machines[0]
+        with loop_devices([path.with_suffix(".image") for path in machine.disks], XFS) as devices, containers_on(rig) as (container, _):
+            container.devices = devices
+            boot([container])
+            for number, device in enumerate(container.devices, 1):
+                container.run(f"mkdir -p /mnt/d{number}; mount {device} /mnt/d{number}; chown cairn: /mnt/d{number}")
+            container.path("/etc/cairn/cairn.ini").write_text("[server]\ndir = /mnt/d{1...3}\n")
+            container.path("/etc/cairn/root-keys").write_text(f"CAIRN_ROOT_ACCESS_KEY={ACCESS_KEY}\nCAIRN_ROOT_SECRET_KEY={SECRET_KEY}\n")
+            container.path(f"/etc/systemd/system/{UNIT}.service.d").mkdir()
+            container.path(f"/etc/systemd/system/{UNIT}.service.d/override.conf").write_text(manual_override())
+            container.run(f"systemctl daemon-reload; systemctl start {UNIT}; xfs_io -x -c shutdown /mnt/d1")
+            until("the disk is released", lambda: "disk_released" in container.journal(), pause_seconds=1)
+            until("it can be unmounted", lambda: "free" in container.run("umount /mnt/d1 && echo free", status=None), pause_seconds=1)
+            container.run(f"mount {container.devices[0]} /mnt/d1")
+            await_disks(container, "online", "online", "online")
+            for step in ("xfs_io -x -c shutdown /mnt/d2", "umount --lazy /mnt/d2", "rmdir /mnt/d2"):
+                container.run(f"{step}; systemctl restart {UNIT}")
+                await_disks(container, "absent", "online", "online")
+            power_off([container])
+
+
+def the_units_let_a_thread_lower_its_priority():
+    """The calls of common/io/thread_priority.c, under each unit's own restrictions."""
+    command = "/usr/bin/chrt --batch 0 nice sh -c 'nice >/var/lib/cairn/nice'"
+    with Rig(Layout("1,1")) as rig, containers_on(rig) as (container, _):
+        boot([container])
+        for unit in sorted((ROOT / "deploy/systemd").glob("*.service")):
+            probe = re.sub(r"(?m)^ExecStart=.*", f"ExecStart={command}", unit.read_text())
+            container.path("/etc/systemd/system/probe.service").write_text(probe.replace("Type=notify", "Type=oneshot"))
+            shown = container.run("systemctl daemon-reload; systemctl start probe; cat /var/lib/cairn/nice; rm /var/lib/cairn/nice")
+            equal(shown.strip(), "10", f"the nice value under {unit.name}")
+        power_off([container])
+
+
 CASES = [late_disks_are_waited_for, late_disks_are_waited_for_on_mount_points_of_root, disks_may_come_one_by_one,
-         late_addresses_are_waited_for, disks_may_come_after_late_addresses]
+         late_addresses_are_waited_for, disks_may_come_after_late_addresses, a_dead_disk_does_not_stop_the_unit,
+         the_units_let_a_thread_lower_its_priority]
 
 if __name__ == "__main__":
     counter = Counter("systemd_boot")

@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/cluster/disks/cluster_watch.h"
+#include "server/cluster/disks/dir_release.h"
 #include "server/cluster/disks/dir_spare.h"
 #include "server/cluster/disks/disk_media.h"
 #include "server/cluster/keys/dir_keys.h"
@@ -487,6 +488,7 @@ static void dirs_look(struct server *server)
         if (dir_is_back(server, &server->dirs.dirs[i], &found)) {
             dir_try(server, &server->dirs.dirs[i], found);
         }
+        dir_release_look(server, i);
     }
     if (server->cluster == NULL && atomic_load(&server->context.ready)) {
         (void)dir_spare_look(server, false);

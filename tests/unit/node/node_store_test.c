@@ -995,6 +995,9 @@ static void a_folder_that_returns_is_opened_anew(void **state)
         atomic_store(&f.client.state, 0);
         (void)snprintf(command, sizeof(command), "mv %s.away %s", f.dir, f.dir);
         assert_int_equal(system(command), 0);
+        bool is_back = false;
+        WAIT_UNTIL(node_disk_is_let_go(f.client.node, f.client.disk, &is_back) && is_back);
+        node_disk_reopen(f.client.node, f.client.disk);
         assert_int_equal(node_client_wait_state(&f.client), DISK_ONLINE);
         for (unsigned before = 0; before <= round; before++) {
             reads_small(&f, 1 + before * 10, 3, ERRC_OK);
