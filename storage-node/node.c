@@ -12,6 +12,7 @@
 #include "common/rpc/rpc_echo.h"
 #include "common/rpc/rpc_schema.h"
 #include "storage-node/node_disk.h"
+#include "storage-node/node_read_only.h"
 
 #include <stdio.h>
 
@@ -25,6 +26,7 @@ struct node {
     struct rpc_direct direct;
     struct node_config config;
     _Atomic(struct node_disk *) disks[NODE_DISKS_MAX];
+    bool is_read_only;
     _Atomic uint64_t served;       /* node_served() */
     _Atomic uint64_t metadata_bytes;
     atomic_bool refuses_new_shards;
@@ -852,7 +854,7 @@ enum errc node_log_view(struct node *node, struct disk_id id, struct node_log_vi
     return ERRC_OK;
 }
 
-enum errc node_open(const struct node_config *config, struct node **ret_node, struct error *e)
+static enum errc node_open_as(const struct node_config *config, bool is_read_only, struct node **ret_node, struct error *e)
 {
     if (config->disk_count > NODE_DISKS_MAX) {
         return error_set(e, ERRC_LIMIT, "more than %u disks", NODE_DISKS_MAX);
@@ -873,6 +875,7 @@ enum errc node_open(const struct node_config *config, struct node **ret_node, st
     node->direct = (struct rpc_direct){ .channel.vt = &rpc_direct_vt, .call = channel_call, .try_call = channel_try };
     node->config = *config;
     node->config.disks = NULL; /* borrowed for this call */
+    node->is_read_only = is_read_only;
     for (unsigned i = 0; i < config->disk_count; i++) {
         enum errc rc = node_disk_add(node, &config->disks[i], e);
         ASSERT(rc == ERRC_OK); /* checked above */
@@ -881,6 +884,21 @@ enum errc node_open(const struct node_config *config, struct node **ret_node, st
     executor_post(config->home, &node->start);
     *ret_node = node;
     return ERRC_OK;
+}
+
+enum errc node_open(const struct node_config *config, struct node **ret_node, struct error *e)
+{
+    return node_open_as(config, false, ret_node, e);
+}
+
+enum errc node_open_read_only(const struct node_config *config, struct node **ret_node, struct error *e)
+{
+    return node_open_as(config, true, ret_node, e);
+}
+
+bool node_is_read_only(const struct node *node)
+{
+    return node->is_read_only;
 }
 
 struct rpc_channel *node_channel(struct node *node)

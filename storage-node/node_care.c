@@ -241,6 +241,9 @@ static void segment_sort(struct node_disk *disk, struct segment *segment)
         segment->direct = NULL;
     }
     segment_set_put(disk->segments, SEGMENTS_OPEN, segment->number, atomic_load(&segment->file) != NULL);
+    if (disk->is_read_only) {
+        return; /* so no segment is ever chosen to be deleted, compacted or marked */
+    }
     segment_set_put(disk->segments, SEGMENTS_DEAD, segment->number, segment_dead(segment));
     victim_sort(disk, segment);
     if (segment->kind == SEGMENT_DATA) {
@@ -305,6 +308,9 @@ static void reclaim_step(struct node_disk *disk)
     care_sort_changed(disk);
     care_files(disk);
     const bool has_deleted = care_reap(disk);
+    if (disk->is_read_only) {
+        return;
+    }
     const bool frees_are_hidden = has_deleted && care->drops == 0 && disk->pins_extents && admit_pressure_percent(disk) > 0;
     const bool commits = frees_are_hidden || admit_wants_commit(disk);
     uint64_t committed_bytes = 0;

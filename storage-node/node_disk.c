@@ -68,6 +68,7 @@ struct node_disk *disk_create(struct node *node, const struct node_config *confi
 {
     struct node_disk *disk = mem_zalloc(sizeof(*disk));
     disk->node = node;
+    disk->is_read_only = node_is_read_only(node);
     watch_init(&disk->watch, config->env);
     disk->env = &disk->watch.env;
     disk->kv_factory = config->kv_factory;
@@ -350,8 +351,12 @@ static enum errc disk_open(struct node_disk *disk, struct error *e)
     if (rc != ERRC_OK) {
         return rc;
     }
-    disk->direct = !disk->options.buffered_only && disk_probe_direct(disk);
-    disk_probe_allocation(disk);
+    if (disk->is_read_only) {
+        disk->segments->can_punch = false;
+    } else {
+        disk->direct = !disk->options.buffered_only && disk_probe_direct(disk);
+        disk_probe_allocation(disk);
+    }
     return replay_disk(disk, e);
 }
 

@@ -198,6 +198,7 @@ struct node_disk {
     struct cluster_id cluster;
     struct disk_id id;
     struct node_disk_options options;  /* with defaults filled in */
+    bool is_read_only;                 /* node_read_only.h */
     char *path, *segments_path, *index_path;
     struct executor *log_executor, *data_executor, *care_executor, *readers, *run_executor;
 
@@ -253,6 +254,7 @@ struct node_disk {
 };
 
 /* node_disk.c */
+bool node_is_read_only(const struct node *node);
 struct node_disk *disk_create(struct node *node, const struct node_config *config,
                               const struct node_disk_config *disk_config);
 void disk_open_start(struct node_disk *disk);   /* posts to its executors; on_disk_state tells the end */

@@ -513,7 +513,7 @@ static enum errc replay_frames(struct node_disk *disk, struct segment *segment, 
         atomic_store(&segment->counted, true); /* by what follows */
     }
     bool end = r.sealed;
-    enum errc rc = last && sealed_end == 0 ? tail_rewrite(disk, segment, e) : ERRC_OK;
+    enum errc rc = last && sealed_end == 0 && !disk->is_read_only ? tail_rewrite(disk, segment, e) : ERRC_OK;
     while (rc == ERRC_OK && !end) {
         rc = replay_step(&r, &end, e);
     }
@@ -522,7 +522,7 @@ static enum errc replay_frames(struct node_disk *disk, struct segment *segment, 
         return rc;
     }
     segment->end = r.offset;
-    if (last && !r.sealed) {
+    if (last && !r.sealed && !disk->is_read_only) {
         disk->log.active = segment;
         return log_seal(disk, segment, e);
     }
@@ -616,7 +616,7 @@ enum errc replay_disk(struct node_disk *disk, struct error *e)
     if (rc == ERRC_OK && condemned) {
         rc = index_pardon(disk, e);
     }
-    if (rc == ERRC_OK) {
+    if (rc == ERRC_OK && !disk->is_read_only) {
         replay_end(disk);
     }
     return rc;

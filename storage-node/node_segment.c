@@ -248,7 +248,7 @@ enum errc segment_open_own(struct node_disk *disk, struct segment *segment, unsi
     struct error why = ERROR_INIT;
     struct env_file *file = NULL;
     char *path = segment_path(disk, segment->number);
-    enum errc rc = disk->env->vt->open(disk->env, path, flags, &file, &why);
+    enum errc rc = disk->env->vt->open(disk->env, path, disk->is_read_only ? flags | ENV_OPEN_READ : flags, &file, &why);
     if (rc == ERRC_OK) {
         rc = file_check(disk, segment, file, path, &why);
     }
