@@ -318,7 +318,7 @@ static enum errc core_open(struct start *start, struct error *e)
  * mirror's log, where a folder was being removed when the power was cut. So the oldest entries that any has stand before the base's.
  * The entries alone are the caller's to free: their bytes belong to `start`.
  */
-static struct log_contents log_whole(const struct start *start)
+struct log_contents start_log_whole(const struct start *start)
 {
     const struct log_contents *base = &start->logs[start->base];
     const struct log_contents *oldest = base;
@@ -340,7 +340,7 @@ static struct log_contents log_whole(const struct start *start)
 
 static enum errc store_open(struct start *start, struct error *e)
 {
-    struct log_contents log = log_whole(start);
+    struct log_contents log = start_log_whole(start);
     const uint64_t noted_index = voter_log_noted_commit(&log), commit_index = start->voter->raft.commit_index;
     enum errc rc = voter_store_open(start->voter, &log, noted_index > commit_index ? noted_index : commit_index, e);
     mem_free(log.entries);

@@ -38,6 +38,7 @@ struct start *start_create(struct voter *voter, struct cluster_id cluster);
 void start_free(struct start *start);
 MUST_CHECK enum errc start_logs_load(struct start *start, struct error *e);
 void start_mirror_settle(struct start *start, unsigned i);
+struct log_contents start_log_whole(const struct start *start);
 void start_state_compose(struct start *start);
 MUST_CHECK enum errc start_generation_publish(struct start *start, struct error *e);
 MUST_CHECK enum errc start_finish(struct start *start, struct error *e);
