@@ -211,7 +211,8 @@ struct key_service *kms_start(struct service_context *process, const struct kms_
     kms->links = service_links_create(process, options->key_cache_s);
     kms->copies = key_copies_create(kms);
     kms->costly_lane = fair_lane_create(process->env, &costly_lane);
-    kms->keeper = kms_keeper_start(kms);
+    kms->is_offline = options->is_offline;
+    kms->keeper = kms->is_offline ? NULL : kms_keeper_start(kms);
     process->kms = kms;
     return &kms->service;
 }
@@ -229,7 +230,9 @@ void kms_stop(struct service_context *process)
     if (kms == NULL) {
         return;
     }
-    kms_keeper_stop(kms->keeper);
+    if (kms->keeper != NULL) {
+        kms_keeper_stop(kms->keeper);
+    }
     kms_index_stop(kms->index);
     kms_store_drain(kms->store);
     fair_lane_destroy(kms->costly_lane);

@@ -12,6 +12,7 @@ struct kms_options {
     bool encrypts_all, encrypts_by_default;
     uint32_t day_s; /* 0: a real day */
     uint32_t key_cache_s;
+    bool is_offline; /* for a stopped store: keys are not maintained, and no external service is called */
 };
 
 /* Asks nobody: a process starts without its metadata and its key services. All others are fine without it. */

@@ -14,7 +14,8 @@ struct kms {
     struct kms_store *store;
     struct kms_index *index;
     struct service_links *links;
-    struct kms_keeper *keeper;
+    struct kms_keeper *keeper; /* NULL if it is offline */
+    bool is_offline;
     struct key_copies *copies;
     struct fair_lane *costly_lane; /* for S3's calls whose policies are too costly for an event loop */
     atomic_uint waiting; /* calls of S3 that wait for a record */

@@ -69,6 +69,10 @@ static bool prepare(struct kms_use *use)
     if (!kms_name_parse(slice_str(kms_text(key->json, "id")), &name) || kms_key_versions(key) == 0) {
         return kms_fail(use->fault, KMS_UNAVAILABLE, "The record %s is malformed.", key->name);
     }
+    if (*service != '\0' && use->kms->is_offline) {
+        return kms_fail(use->fault, KMS_UNAVAILABLE, "The key is held by the external service '%s', which only a running store calls.",
+                        service);
+    }
     if (*service != '\0' && use->found.service == NULL) {
         return kms_fail(use->fault, KMS_UNAVAILABLE, "The key service '%s' does not exist: add it with 'cairn kms service add'.", service);
     }

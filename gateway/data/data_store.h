@@ -44,7 +44,7 @@ struct data_store {
     struct env *env;
     struct data_config config;
     struct metadata_client *meta;
-    struct session *session;
+    struct session *session; /* NULL for a stopped store, which is only read */
     struct cluster_map *map; /* NULL where only shard_call and read_unit_new_at() are used: nobody keeps the disks' health */
     struct data_budget write_budget, read_budget;
     struct data_budget small_read_budget; /* of pieces up to SMALL_READ_BYTES: they do not queue behind large downloads */

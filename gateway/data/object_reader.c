@@ -210,7 +210,7 @@ static void pin_answered(struct object_reader *reader, const struct meta_op *op,
 {
     reader->pin_due = false;
     reader->is_deleted = op->status == ERRC_OK && !found;
-    if (found) {
+    if (found && reader->pinned) {
         session_read_at(reader->store->session, &reader->pin, op->object.index);
     }
     timer_start(reader->params.executor, &reader->pin_timer, reader->is_deleted ? DELETED_MS : PIN_MS);
@@ -722,7 +722,8 @@ static bool window_has_room(const struct object_reader *reader)
 
 static void reader_plan(struct object_reader *reader)
 {
-    if (reader->status == ERRC_OK && reader->planned < reader->end && !session_read_alive(reader->store->session, &reader->pin)) {
+    struct session *session = reader->store->session;
+    if (reader->status == ERRC_OK && reader->planned < reader->end && session != NULL && !session_read_alive(session, &reader->pin)) {
         reader_fail(reader, ERRC_UNAVAILABLE, "the gateway's session has ended");
     }
     (void)table_take(reader); /* before the pin moves, which needs the final `planned` */
@@ -765,8 +766,10 @@ struct object_reader *object_reader_open(struct data_store *store, const struct 
         timer_start(params->executor, &reader->pin_timer, PIN_MS);
     }
     page_add(reader, params->extents, params->extent_count);
-    session_read_begin_at(store->session, &reader->pin, params->index);
-    reader->pinned = true;
+    reader->pinned = store->session != NULL; /* a stopped store has none, and frees nothing */
+    if (reader->pinned) {
+        session_read_begin_at(store->session, &reader->pin, params->index);
+    }
     if (params->session > 0) {
         reader->pin.session = params->session; /* nothing is safer for having been pinned anew */
     }
