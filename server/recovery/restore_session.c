@@ -250,7 +250,7 @@ static enum errc session_open(struct restore_session *session, struct error *e)
     return ERRC_OK;
 }
 
-static void process_prepare(void)
+void restore_process_prepare(void)
 {
     struct rlimit files;
     if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
@@ -267,7 +267,7 @@ int restore_session_run(const struct command_call *call, struct restore_target t
 {
     struct restore_session session = { .call = call, .target = target };
     struct error e = ERROR_INIT;
-    process_prepare();
+    restore_process_prepare();
     arena_init(&session.map_arena, MAP_ARENA_BYTES);
     const enum errc rc = session_open(&session, &e) == ERRC_OK ? work(&session, &e) : e.code;
     restore_session_unload(&session);

@@ -34,6 +34,8 @@ struct restore_session {
     struct arena map_arena;
 };
 
+/* Makes new files private, allows as many open files as possible, and logs only errors. */
+void restore_process_prepare(void);
 /* Opens a session, which changes nothing anywhere, runs `work`, and returns the exit status. */
 int restore_session_run(const struct command_call *call, struct restore_target target,
                         enum errc (*work)(struct restore_session *session, struct error *e));

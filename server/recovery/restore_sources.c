@@ -18,6 +18,7 @@ struct restore_sources *restore_sources_create(struct restore_session *session)
 {
     struct restore_sources *sources = mem_zalloc(sizeof(*sources));
     sources->session = session;
+    sources->wanted = command_has(session->call, "--from") ? NULL : command_value(session->call, "--backup");
     sources->facts = (struct source_facts){ .sources = sources->list, .accepts_missing = command_has(session->call, "--partial") };
     return sources;
 }
@@ -33,17 +34,17 @@ static bool has_from(const struct restore_sources *sources)
     return command_has(sources->session->call, "--from");
 }
 
-static struct restore_source source_make(const struct restore_sources *sources, enum source_kind kind, const char *name, const char *place)
+struct restore_source restore_sources_make(const struct restore_sources *sources, enum source_kind kind, const char *name,
+                                           const char *place)
 {
-    const char *wanted = command_value(sources->session->call, "--backup");
-    struct restore_source source = { .kind = kind, .is_named = !has_from(sources) && wanted != NULL && strcmp(wanted, name) == 0 };
+    struct restore_source source = { .kind = kind, .is_named = sources->wanted != NULL && strcmp(sources->wanted, name) == 0 };
     (void)snprintf(source.name, sizeof(source.name), "%s", name);
     (void)snprintf(source.place, sizeof(source.place), "%s", place);
     return source;
 }
 
 /* A source is readable unless it has a problem. */
-static void source_put(struct restore_sources *sources, struct restore_source source)
+void restore_sources_put(struct restore_sources *sources, struct restore_source source)
 {
     if (source.state == SOURCE_READABLE && source.problem.code != ERRC_OK) {
         source.state = SOURCE_UNREADABLE;
@@ -73,7 +74,7 @@ static bool is_listed(const struct restore_sources *sources, const struct reache
 
 static void running_voter_add(struct restore_sources *sources, struct reached_process *voter, const char *place)
 {
-    struct restore_source source = source_make(sources, SOURCE_VOTER, voter->address, place);
+    struct restore_source source = restore_sources_make(sources, SOURCE_VOTER, voter->address, place);
     struct enc memory = ENC_INIT;
     struct voter_log_reply reply;
     if (cluster_reach_log_read(&sources->session->cluster, voter, VOTER_TAIL_NONE, 0, &memory, &reply, &source.problem) == ERRC_OK) {
@@ -82,7 +83,7 @@ static void running_voter_add(struct restore_sources *sources, struct reached_pr
     }
     enc_free(&memory);
     if (source.problem.code != ERRC_OK || source.point.index > 0) { /* one that was only joining has nothing */
-        source_put(sources, source);
+        restore_sources_put(sources, source);
     }
 }
 
@@ -93,11 +94,12 @@ static void machine_voter_add(struct restore_sources *sources, const json_t *mac
     const bool has_answered = !member_is(machine, "name", "");
     char place[SOURCE_PLACE_BYTES];
     (void)snprintf(place, sizeof(place), "the voter of %s", member_text(machine, has_answered ? "name" : "address"));
-    struct restore_source source = source_make(sources, SOURCE_VOTER, member_text(machine, has_answered ? "voter" : "address"), place);
+    struct restore_source source =
+        restore_sources_make(sources, SOURCE_VOTER, member_text(machine, has_answered ? "voter" : "address"), place);
     if (!has_answered) {
         source.state = SOURCE_SILENT;
         (void)error_set(&source.problem, ERRC_UNAVAILABLE, "the machine does not answer");
-        source_put(sources, source);
+        restore_sources_put(sources, source);
         return;
     }
     struct reached_process *voter = cluster_reach_add(cluster, ROLE_METADATA, slice_str(source.name));
@@ -110,10 +112,10 @@ static void machine_voter_add(struct restore_sources *sources, const json_t *mac
     } else if (has_folder) {
         (void)error_set(&source.problem, ERRC_UNAVAILABLE, "it does not start from '%s': see the machine's log",
                         member_text(machine, "metadata"));
-        source_put(sources, source);
+        restore_sources_put(sources, source);
     } else if (member_flag(machine, "may_have_metadata")) {
         (void)error_set(&source.problem, ERRC_UNAVAILABLE, "a directory that may hold it cannot be read");
-        source_put(sources, source);
+        restore_sources_put(sources, source);
     }
 }
 
@@ -129,10 +131,10 @@ static void other_voters_add(struct restore_sources *sources)
         if (voter->client != NULL && cluster_reach_find(&sources->session->cluster, voter->id) == voter) {
             running_voter_add(sources, voter, place);
         } else if (voter->client == NULL && !has_machines) {
-            struct restore_source source = source_make(sources, SOURCE_VOTER, voter->address, place);
+            struct restore_source source = restore_sources_make(sources, SOURCE_VOTER, voter->address, place);
             source.state = SOURCE_SILENT;
             (void)error_set(&source.problem, ERRC_UNAVAILABLE, "it does not answer");
-            source_put(sources, source);
+            restore_sources_put(sources, source);
         }
     }
 }
@@ -144,7 +146,7 @@ static void catalog_add(struct restore_sources *sources, struct piece_name name)
     struct piece_store *store = &sources->session->disks->pieces;
     char id[CATALOG_ID_BYTES];
     struct catalog catalog;
-    struct restore_source source = source_make(sources, SOURCE_DISKS, catalog_id(name, id), "the data disks");
+    struct restore_source source = restore_sources_make(sources, SOURCE_DISKS, catalog_id(name, id), "the data disks");
     if (backup_catalog_read(store, name, &catalog, &source.problem) == ERRC_OK && !catalog_has_checkpoint(&catalog, &store->list)) {
         (void)error_set(&source.problem, ERRC_NOT_FOUND, "parts of it are missing");
     }
@@ -152,26 +154,31 @@ static void catalog_add(struct restore_sources *sources, struct piece_name name)
         source.point = backup_catalog_end(store, &catalog);
     }
     catalog_free(&catalog);
-    source_put(sources, source);
+    restore_sources_put(sources, source);
+}
+
+void restore_sources_add_disks(struct restore_sources *sources)
+{
+    struct piece_store *store = &sources->session->disks->pieces;
+    struct restore_source whole = restore_sources_make(sources, SOURCE_DISKS, "", "the data disks");
+    if (store->vt->list(store, &whole.problem) != ERRC_OK) {
+        restore_sources_put(sources, whole);
+        return;
+    }
+    for (size_t i = 0; i < store->list.count && store->list.entries[i].name.kind == PIECE_CATALOG; i++) {
+        catalog_add(sources, store->list.entries[i].name);
+    }
 }
 
 /* Returns whether it has looked again. */
 static bool disks_survey(struct restore_sources *sources)
 {
-    struct restore_session *session = sources->session;
-    struct piece_store *store = &session->disks->pieces;
-    if (session->cluster.disks.count == sources->surveyed_disk_count) {
+    const uint32_t disk_count = sources->session->cluster.disks.count;
+    if (disk_count == sources->surveyed_disk_count) {
         return false;
     }
-    sources->surveyed_disk_count = session->cluster.disks.count;
-    struct restore_source whole = source_make(sources, SOURCE_DISKS, "", "the data disks");
-    if (store->vt->list(store, &whole.problem) != ERRC_OK) {
-        source_put(sources, whole);
-        return true;
-    }
-    for (size_t i = 0; i < store->list.count && store->list.entries[i].name.kind == PIECE_CATALOG; i++) {
-        catalog_add(sources, store->list.entries[i].name);
-    }
+    sources->surveyed_disk_count = disk_count;
+    restore_sources_add_disks(sources);
     return true;
 }
 
@@ -212,10 +219,10 @@ static enum errc named_remote_add(struct restore_sources *sources, struct error 
     if (remote_restore_find(&remote, &backup, e) != ERRC_OK) {
         return e->code;
     }
-    struct restore_source source = source_make(sources, SOURCE_REMOTE, backup.name, remote.from);
+    struct restore_source source = restore_sources_make(sources, SOURCE_REMOTE, backup.name, remote.from);
     source.point = backup.point;
     source.is_named = true;
-    source_put(sources, source);
+    restore_sources_put(sources, source);
     return ERRC_OK;
 }
 
@@ -223,7 +230,7 @@ static enum errc named_remote_add(struct restore_sources *sources, struct error 
 static void on_remote_backup(void *data, const struct remote_backup *backup)
 {
     struct restore_sources *sources = data;
-    struct restore_source source = source_make(sources, SOURCE_REMOTE, backup->name, scheduled_remote_place(sources->remote));
+    struct restore_source source = restore_sources_make(sources, SOURCE_REMOTE, backup->name, scheduled_remote_place(sources->remote));
     source.point = backup->point;
     source.problem = backup->problem;
     FOR_EACH_OF (known, sources->list, sources->facts.count) {
@@ -233,7 +240,7 @@ static void on_remote_backup(void *data, const struct remote_backup *backup)
             return;
         }
     }
-    source_put(sources, source);
+    restore_sources_put(sources, source);
 }
 
 static void scheduled_remote_add(struct restore_sources *sources)
@@ -244,9 +251,9 @@ static void scheduled_remote_add(struct restore_sources *sources)
     }
     const struct remote_restore remote = scheduled_remote_source(sources->remote);
     if (problem.code != ERRC_OK || remote_restore_list(&remote, on_remote_backup, sources, &problem) != ERRC_OK) {
-        struct restore_source source = source_make(sources, SOURCE_REMOTE, "", scheduled_remote_place(sources->remote));
+        struct restore_source source = restore_sources_make(sources, SOURCE_REMOTE, "", scheduled_remote_place(sources->remote));
         source.problem = problem;
-        source_put(sources, source);
+        restore_sources_put(sources, source);
     }
 }
 
@@ -266,7 +273,7 @@ static enum errc voter_load(struct restore_session *session, struct restore_sour
     return ERRC_OK;
 }
 
-static enum errc disks_load(struct restore_session *session, struct restore_source *source, const char *folder, struct error *e)
+enum errc restore_sources_load_disks(struct restore_session *session, struct restore_source *source, const char *folder, struct error *e)
 {
     if (restore_session_find(session, source->name, e) != ERRC_OK || restore_session_load(session, folder, e) != ERRC_OK) {
         return e->code;
@@ -292,7 +299,7 @@ static enum errc source_load(struct restore_sources *sources, struct restore_sou
     case SOURCE_VOTER:
         return voter_load(sources->session, source, folder, e);
     case SOURCE_DISKS:
-        return disks_load(sources->session, source, folder, e);
+        return restore_sources_load_disks(sources->session, source, folder, e);
     case SOURCE_REMOTE:
         return remote_load(sources, source, folder, e);
     }

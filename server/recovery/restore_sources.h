@@ -12,6 +12,7 @@ struct restore_sources {
     struct restore_source list[SOURCES_MAX];
     struct source_facts facts; /* of the list */
     struct restore_source *loaded;
+    const char *wanted; /* the name that --backup gives, unless it is one at --from */
     uint32_t surveyed_disk_count;
     struct scheduled_remote *remote; /* NULL: none is known yet */
 };
@@ -23,6 +24,13 @@ void restore_sources_destroy(struct restore_sources *sources);
  * several in turn. NOT_FOUND: no source can be read, or not the named one.
  */
 MUST_CHECK enum errc restore_sources_load(struct restore_sources *sources, const char *folder, struct error *e);
+/* The steps of that, for a caller that finds and loads voters in another way. */
+struct restore_source restore_sources_make(const struct restore_sources *sources, enum source_kind kind, const char *name,
+                                           const char *place);
+void restore_sources_put(struct restore_sources *sources, struct restore_source source);
+void restore_sources_add_disks(struct restore_sources *sources);
+MUST_CHECK enum errc restore_sources_load_disks(struct restore_session *session, struct restore_source *source, const char *folder,
+                                                struct error *e);
 /* Lists them, and warns of those that have more than the loaded one. */
 void restore_sources_print(const struct restore_sources *sources);
 /* Whether the loaded one may be restored. The error names the remedy. */
