@@ -5,14 +5,11 @@
 #include "features/service/wait.h"
 #include "metadata/voter/voter.h"
 #include "server/server.h"
+#include "server/version_cipher.h"
 
 struct block_cipher *server_version_cipher(const struct server *server)
 {
-    uint8_t key[GATEWAY_VERSION_KEY_BYTES];
-    credentials_derive(&server->credentials, "version id", key, sizeof(key));
-    struct block_cipher *cipher = block_cipher_create(key);
-    mem_wipe(key, sizeof(key));
-    return cipher;
+    return version_cipher_derive(&server->credentials);
 }
 
 uint64_t server_origin(const struct server *server)

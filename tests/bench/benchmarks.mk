@@ -18,6 +18,9 @@ bench-console: build ## the console's memory in large uploads, and its frames an
 bench-encryption: build ## PUT and GET with and without SSE-S3, beside MinIO (5 minutes)
 	@tests/bench/encryption.py
 
+bench-export: build ## `cairn export` beside GETs of the same objects (5 minutes)
+	@tests/bench/export_bench.py $(ARGS)
+
 bench-compression: build ## the disk space of real data beside MinIO and zstd, and what compression costs (8 minutes)
 	@tools/dev/install.sh bench
 	@tests/bench/compression_bench.py
