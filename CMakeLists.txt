@@ -39,6 +39,7 @@ add_compile_definitions(_GNU_SOURCE CAIRN_VERSION="${PROJECT_VERSION}" $<$<CONFI
 include_directories(${CMAKE_SOURCE_DIR})
 
 include(tools/dev/cmake/modules.cmake)
+include(tools/dev/cmake/highway_hash.cmake)
 
 # The description of the admin API.
 file(GLOB openapi_sources CONFIGURE_DEPENDS server/admin/openapi/*.yaml)

@@ -123,6 +123,7 @@ struct server {
     struct executor *admin_jobs;       /* serial, may block */
     struct executor *topology_jobs;    /* serial, may block: decides about disks and groups */
     pthread_mutex_t topology_lock;     /* recursive; held by that work, and by admin commands that share its state */
+    struct disk_source *minio_source;  /* NULL: the directories are not MinIO's drives */
     struct dirs_look look;             /* dir_change.c */
 
     struct cluster *cluster;           /* NULL in `cairn server`, which is alone (cluster.h) */

@@ -7,6 +7,7 @@
 #include "server/datadir/history_file.h"
 #include "server/datadir/lock_file.h"
 #include "server/datadir/medium_detect.h"
+#include "server/datadir/minio_layout.h"
 #include "server/datadir/unfinished_format.h"
 #include "storage-node/superblock.h"
 
@@ -126,7 +127,7 @@ enum errc data_dir_inspect(struct env *env, struct data_dir *dir, struct error *
     }
     if (rc != ERRC_OK && dir_is_minios(env, dir)) {
         return error_set(e, ERRC_INVALID,
-                         "'%s' holds MinIO data (it has .minio.sys) and was not changed: start with empty directories and copy the data; "
+                         "'%s' holds MinIO data (it has .minio.sys) and was not changed: only a new single server can start on it; "
                          "see docs/guides/from-minio.md",
                          dir->path);
     }
@@ -248,6 +249,23 @@ enum errc data_dirs_open(struct env *env, const char *const *paths, unsigned cou
     return rc;
 }
 
+enum errc data_dirs_open_single(struct env *env, const char *const *paths, unsigned count, struct data_dirs *ret_dirs, struct error *e)
+{
+    char *below[SERVER_DIRS_MAX];
+    ASSERT(count <= SERVER_DIRS_MAX);
+    if (!minio_layout_applies(paths, count)) {
+        return data_dirs_open(env, paths, count, ret_dirs, e);
+    }
+    for (unsigned i = 0; i < count; i++) {
+        below[i] = minio_layout_data_dir(paths[i]);
+    }
+    const enum errc rc = data_dirs_open(env, (const char *const *)below, count, ret_dirs, e);
+    for (unsigned i = 0; i < count; i++) {
+        mem_free(below[i]);
+    }
+    return rc;
+}
+
 enum errc data_dirs_open_held(struct env *env, const char *path, struct env_file *held, struct data_dirs *ret_dirs,
                               struct error *e)
 {
@@ -307,7 +325,8 @@ bool data_dir_is_plain(struct env *env, const struct data_dir *dir)
 {
     struct env_stat own;
     struct env_stat above;
-    char *path = mem_format("%s/..", dir->path);
+    char *drive = minio_layout_drive(dir->path), *path = mem_format("%s/..", drive);
+    mem_free(drive);
     bool plain = env->vt->stat_path(env, dir->path, &own, NULL) == ERRC_OK &&
                  env->vt->stat_path(env, path, &above, NULL) == ERRC_OK && own.device == above.device;
     mem_free(path);

@@ -59,6 +59,9 @@ struct data_dirs {
  */
 MUST_CHECK enum errc data_dirs_open(struct env *env, const char *const *paths, unsigned count,
                                     struct data_dirs *ret_dirs, struct error *e);
+/* The same for the directories of a single server, whose data may be beside MinIO's (minio_layout.h). */
+MUST_CHECK enum errc data_dirs_open_single(struct env *env, const char *const *paths, unsigned count, struct data_dirs *ret_dirs,
+                                           struct error *e);
 /* For one DIR that this process may have locked already: `held` moves into *ret_dirs (then it is closed with it). */
 MUST_CHECK enum errc data_dirs_open_held(struct env *env, const char *path, struct env_file *held,
                                          struct data_dirs *ret_dirs, struct error *e);

@@ -44,7 +44,7 @@ static enum errc dirs_open(const struct command_call *call, struct data_dirs *re
         count += added;
     }
     if (rc == ERRC_OK) {
-        rc = data_dirs_open(env_real(), (const char *const *)paths, count, ret, e);
+        rc = data_dirs_open_single(env_real(), (const char *const *)paths, count, ret, e);
     }
     dir_pattern_free(paths, count);
     return rc;

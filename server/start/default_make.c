@@ -12,6 +12,7 @@
 #include "server/config/default_things.h"
 #include "server/config/supervision.h"
 #include "server/datadir/bucket_folders.h"
+#include "server/datadir/minio_layout.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
 
@@ -136,6 +137,9 @@ static void folder_buckets_make(struct server *server)
 {
     const struct supervision *machine = server->options.supervision;
     const unsigned count = machine != NULL ? machine->dir_count : server->options.dir_count;
+    if (machine == NULL && minio_layout_applies(server->options.dirs, count)) {
+        return; /* those folders are MinIO's buckets, which must not come back once they are deleted here */
+    }
     for (unsigned i = 0; i < count; i++) {
         bucket_folders_walk(machine != NULL ? machine->dirs[i] : server->options.dirs[i], on_bucket_folder, server);
     }

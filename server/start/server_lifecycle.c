@@ -150,7 +150,7 @@ static enum errc start_ports(struct server *server, struct error *e)
 static enum errc start_dirs(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
-    enum errc rc = data_dirs_open(server->env, options->dirs, options->dir_count, &server->dirs, e);
+    enum errc rc = data_dirs_open_single(server->env, options->dirs, options->dir_count, &server->dirs, e);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -487,6 +487,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
         server_step_tls,
         start_ports,
         start_dirs,
+        server_step_minio_drives,
         server_step_credentials,
         server_step_executors,
         start_early_joins,
@@ -505,6 +506,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
         compat_mode_start,
         server_step_gateway,
         server_step_minio_compression,
+        server_step_minio_import,
         server_step_defaults,
         server_step_admin,
         server_step_front,
@@ -723,6 +725,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     if (server->context.sources != NULL) {
         remote_pool_destroy(server->context.sources);
     }
+    server_minio_drives_close(server);
     survey_desk_free(server->surveys);
     metadata_client_done(&server->meta); /* its calls have ended with those who made them */
     block_cipher_destroy(server->admin.version_cipher);

@@ -57,4 +57,9 @@ MUST_CHECK enum errc server_step_credentials(struct server *server, struct error
 /* Once the level is raised and the map has all DIRs: each has them, sealed as the options ask. */
 MUST_CHECK enum errc server_step_master_key(struct server *server, struct error *e);
 
+/* minio_drives_start.c */
+MUST_CHECK enum errc server_step_minio_drives(struct server *server, struct error *e);
+MUST_CHECK enum errc server_step_minio_import(struct server *server, struct error *e);
+void server_minio_drives_close(struct server *server);
+
 #endif

@@ -7,6 +7,8 @@
 
 #include <ctype.h>
 
+#define NOT_AN_ARCHIVE "cannot read this as an archive of 'mc admin cluster iam export'"
+
 struct archive_budget {
     size_t text_bytes, value_count;
 };
@@ -187,13 +189,27 @@ static enum errc file_read(struct iam_archive *archive, enum iam_file file, stru
         mem_wipe(text.data, text.len);
     }
     enc_free(&text);
-    return rc == ERRC_OK ? file_index(archive, file, e) : rc;
+    return rc;
+}
+
+enum errc iam_archive_index(struct iam_archive *archive, struct error *e)
+{
+    archive->groups_by_user = json_object();
+    archive->keys_by_parent = json_object();
+    archive->mapped_policies = json_object();
+    for (enum iam_file file = 0; file < IAM_FILE_COUNT; file++) {
+        if (file_index(archive, file, e) != ERRC_OK) {
+            return ERRC_INVALID;
+        }
+    }
+    single_keys_index(archive);
+    return ERRC_OK;
 }
 
 enum errc iam_archive_open(struct iam_archive *archive, struct slice zip, struct error *e)
 {
     struct archive_budget left = { IAM_ARCHIVE_TEXT_BYTES_MAX, IAM_ARCHIVE_VALUES_MAX };
-    *archive = (struct iam_archive){ .groups_by_user = json_object(), .keys_by_parent = json_object(), .mapped_policies = json_object() };
+    *archive = (struct iam_archive){ .files = { NULL } };
     for (enum iam_file file = 0; file < IAM_FILE_COUNT; file++) {
         const enum errc rc = file_read(archive, file, zip, &left, e);
         if (rc == ERRC_NOT_FOUND && file == IAM_FILE_EXTERNAL_MAPPINGS) {
@@ -202,11 +218,10 @@ enum errc iam_archive_open(struct iam_archive *archive, struct slice zip, struct
             return error_wrap(e, "an archive can unpack to at most %u MiB and %u JSON values", IAM_ARCHIVE_TEXT_BYTES_MAX >> 20,
                               IAM_ARCHIVE_VALUES_MAX);
         } else if (rc != ERRC_OK) {
-            return error_wrap(e, "cannot read this as an archive of 'mc admin cluster iam export'");
+            return error_wrap(e, NOT_AN_ARCHIVE);
         }
     }
-    single_keys_index(archive);
-    return ERRC_OK;
+    return iam_archive_index(archive, e) == ERRC_OK ? ERRC_OK : error_wrap(e, NOT_AN_ARCHIVE);
 }
 
 void iam_archive_close(struct iam_archive *archive)

@@ -39,6 +39,8 @@ struct iam_archive {
 const char *iam_archive_file_name(enum iam_file file);
 /* The archive needs iam_archive_close(), also after an error. */
 MUST_CHECK enum errc iam_archive_open(struct iam_archive *archive, struct slice zip, struct error *e);
+/* Instead, for a zeroed archive whose `files` the caller has set. */
+MUST_CHECK enum errc iam_archive_index(struct iam_archive *archive, struct error *e);
 void iam_archive_close(struct iam_archive *archive);
 
 json_t *iam_archive_entry(const struct iam_archive *archive, enum iam_file file, const char *name); /* NULL: there is none */

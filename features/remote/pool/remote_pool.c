@@ -6,6 +6,7 @@
 #include "common/base/role.h"
 #include "common/messages/metadata_targets.h"
 #include "features/remote/http/backoff.h"
+#include "features/remote/pool/local_source.h"
 #include "features/remote/pool/remote_config.h"
 #include "features/remote/remote_answer.h"
 #include "features/service/service_context.h"
@@ -50,6 +51,7 @@ struct remote_pool {
     pthread_mutex_t lock; /* of the editions, their lists and their counts */
     struct list editions;
     struct leased_cache shares_lease;
+    _Atomic(const struct local_source *) local; /* NULL: there is none */
     atomic_uint share_count; /* of every total-bandwidth */
     atomic_bool stops;
     _Atomic uint64_t paid_until_ns, requests, failures, bytes;
@@ -61,6 +63,7 @@ struct remote {
     struct edition *edition;
     struct s3_link_config config;
     struct s3_link *link;
+    struct local_download *local_download;
     unsigned sharing_count; /* processes that share the bandwidth; 0: it is not limited */
     bool has_turn, persists;
     uint64_t opened_ns;
@@ -177,6 +180,11 @@ struct remote_pool *remote_pool_create(struct service_context *process)
     (void)pthread_mutex_init(&pool->lock, NULL);
     list_init(&pool->editions);
     return pool;
+}
+
+void remote_pool_attach(struct remote_pool *pool, const struct local_source *local)
+{
+    atomic_store(&pool->local, local);
 }
 
 void remote_pool_stop(struct remote_pool *pool)
@@ -382,10 +390,58 @@ size_t remote_replica_wait(struct remote *remote, size_t wanted)
     return rates_wait(remote, &remote->edition->replicas_paid_until_ns, 1, wanted);
 }
 
+/* ---- the local source ---- */
+
+static bool is_local(const struct remote *remote)
+{
+    return strcmp(remote->edition->config.target.host, LOCAL_SOURCE_HOST) == 0;
+}
+
+/* NULL: this process has none. */
+static const struct local_source *local_find(const struct remote *remote, struct error *e)
+{
+    const struct local_source *local = atomic_load(&remote->pool->local);
+    if (local == NULL) {
+        (void)error_set(e, ERRC_UNAVAILABLE, "MinIO's drives were not found when the server started: mount them, and restart it");
+    }
+    return local;
+}
+
+static void local_download_end(struct remote *remote)
+{
+    if (remote->local_download != NULL) {
+        atomic_load(&remote->pool->local)->download_end(remote->local_download);
+        remote->local_download = NULL;
+    }
+}
+
+static enum errc local_call(struct remote *remote, struct s3_call *call, struct error *e)
+{
+    const struct local_source *local = local_find(remote, e);
+    if (local == NULL) {
+        return ERRC_UNAVAILABLE;
+    }
+    local_download_end(remote);
+    local->answer(local, call, &remote->local_download);
+    return ERRC_OK;
+}
+
+static enum errc local_read(struct remote *remote, struct error *e)
+{
+    remote->held = SLICE_EMPTY;
+    if (atomic_load(remote->config.cancels) || atomic_load(&remote->pool->stops)) {
+        return error_set(e, ERRC_CANCELED, "the request was canceled");
+    }
+    return remote->local_download != NULL ? atomic_load(&remote->pool->local)->read(remote->local_download, &remote->held, e) : ERRC_OK;
+}
+
 /* ---- calls ---- */
 
 enum errc remote_send(struct remote *remote, struct s3_call *call, struct error *e)
 {
+    if (is_local(remote)) {
+        return error_set(e, ERRC_UNAVAILABLE, "MinIO's drives can only be the source of a migration");
+    }
     remote->config.connect_ms = 0; /* no client is waiting */
     return s3_call_run(remote->link, call, e);
 }
@@ -449,6 +505,7 @@ static void turn_give(struct remote *remote)
 void remote_download_end(struct remote *remote)
 {
     s3_link_download_end(remote->link);
+    local_download_end(remote);
     turn_give(remote);
 }
 
@@ -462,7 +519,7 @@ static enum errc failure_report(struct remote *remote, const struct error *cause
 static enum errc call_attempt(struct remote *remote, struct s3_call *call, bool is_download, struct error *e)
 {
     (void)atomic_fetch_add(&remote->pool->requests, 1);
-    const enum errc rc = (is_download ? s3_call_download : s3_call_run)(remote->link, call, e);
+    const enum errc rc = is_local(remote) ? local_call(remote, call, e) : (is_download ? s3_call_download : s3_call_run)(remote->link, call, e);
     if (rc != ERRC_OK || call->status / 100 == 2) {
         return rc;
     }
@@ -532,6 +589,12 @@ enum errc remote_list(struct remote *remote, const struct remote_listing *listin
                       struct error *e)
 {
     struct error cause = ERROR_INIT;
+    if (is_local(remote)) {
+        const struct local_source *local = local_find(remote, &cause);
+        *ret = (struct remote_page){ .count = 0 };
+        const bool is_listed = local != NULL && local->list(local, listing, remote->persists, arena, ret, &cause) == ERRC_OK;
+        return is_listed ? ERRC_OK : failure_report(remote, &cause, e);
+    }
     struct remote_listing asked = *listing;
     asked.has_generations = atomic_load(&remote->edition->has_generations);
     const enum errc rc = page_fetch(remote, &asked, arena, ret, &cause);
@@ -560,7 +623,7 @@ enum errc remote_download(struct remote *remote, struct s3_call *call, struct er
 static enum errc remote_receive(struct remote *remote, struct error *e)
 {
     struct error cause = ERROR_INIT;
-    if (s3_link_read(remote->link, &remote->held, &cause) != ERRC_OK) {
+    if ((is_local(remote) ? local_read(remote, &cause) : s3_link_read(remote->link, &remote->held, &cause)) != ERRC_OK) {
         return failure_report(remote, &cause, e);
     }
     if (remote->held.len > remote->left_bytes || (remote->held.len == 0 && remote->left_bytes > 0)) {

@@ -22,6 +22,7 @@
 
 #include <stdatomic.h>
 
+struct local_source;
 struct s3_call;
 struct s3_link_config;
 struct service_context;
@@ -30,6 +31,8 @@ struct remote_pool;
 struct target;
 
 struct remote_pool *remote_pool_create(struct service_context *process);
+/* It is borrowed until the pool is destroyed. Until this call, a remote with its URL is UNAVAILABLE. */
+void remote_pool_attach(struct remote_pool *pool, const struct local_source *local);
 void remote_pool_stop(struct remote_pool *pool);    /* all calls end within a second */
 void remote_pool_destroy(struct remote_pool *pool); /* every connection is closed */
 void remote_pool_metrics_write(struct remote_pool *pool, struct enc *text);

@@ -1,5 +1,6 @@
 #include "server/admin/migration/source_errand.h"
 
+#include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "features/identity/store/users_change.h"
 #include "features/remote/pool/remote_self.h"
@@ -137,9 +138,27 @@ static char *text_copy(struct slice text)
     return text.len > 0 ? mem_strndup((const char *)text.data, text.len) : mem_strdup("");
 }
 
+/* The start of a server has no client, and no other command to make way for. */
+static unsigned ask_directly(struct server *server, const struct errand_order *order, json_t **ret_json, struct error *e)
+{
+    struct source_survey survey = { .env = server->env, .process = &server->context, .bucket = order->bucket };
+    ASSERT(!order->will_write && order->remote.box.len == 0);
+    if (remote_open_fresh(server->context.sources, order->remote.name, NULL, &survey.source, e) != ERRC_OK) {
+        return 502;
+    }
+    json_auto_t *answer = json_object();
+    const enum errc rc = order->question(&survey, answer, e);
+    remote_close(survey.source);
+    *ret_json = rc == ERRC_OK ? json_incref(answer) : NULL;
+    return rc == ERRC_OK ? 200 : 502;
+}
+
 static unsigned errand_ask(const struct admin_query *query, const struct errand_order *order, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
+    if (query->wait == NULL) {
+        return ask_directly(server, order, ret_json, e);
+    }
     if (query->wait->state != NULL) {
         return result_take(query->wait->state, ret_json, e);
     }

@@ -26,6 +26,7 @@ set_property(TARGET PkgConfig::HIREDIS PROPERTY INTERFACE_INCLUDE_DIRECTORIES ${
 pkg_check_modules(MINIZIP REQUIRED IMPORTED_TARGET minizip)
 set_property(TARGET PkgConfig::MINIZIP PROPERTY INTERFACE_INCLUDE_DIRECTORIES ${MINIZIP_PREFIX}/include) # it has a crypt.h of its own
 pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET libarchive>=3.6)
+pkg_check_modules(MPACK REQUIRED IMPORTED_TARGET mpack)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 # Before 0.17.1 libraft commits entries of an old term by counting replicas (Raft paper, figure 8).
 pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22)

@@ -16,7 +16,7 @@ add_link_options(-static-libgcc LINKER:--exclude-libs,ALL,--gc-sections,-z,noexe
 foreach(name OpenSSL::Crypto OpenSSL::SSL LibXml2::LibXml2 ipsec_mb target_headers)
     add_library(${name} ALIAS static_libraries)
 endforeach()
-foreach(name ARCHIVE ARGON2 CURL HIREDIS ICU ISAL JANSSON MINIZIP NCURSES RAFT ROCKSDB UV XXHASH YAML ZSTD)
+foreach(name ARCHIVE ARGON2 CURL HIREDIS ICU ISAL JANSSON MINIZIP MPACK NCURSES RAFT ROCKSDB UV XXHASH YAML ZSTD)
     add_library(PkgConfig::${name} ALIAS static_libraries)
 endforeach()
 include(tools/dev/cmake/h2o.cmake)

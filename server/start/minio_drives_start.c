@@ -1,0 +1,238 @@
+/*
+ * A single server that starts on MinIO's drives serves their buckets at once, through a migration for each.
+ *
+ * | # | The first start                                        | After a crash here                                             |
+ * | 1 | The drives are checked, and the store is formatted.    | MinIO's files are as they were. The next start goes on.        |
+ * | 2 | Policies, groups and users are imported.               | The next start finds those that exist, and adds the others.    |
+ * | 3 | The remote is added, and a migration for each bucket.  | Likewise. No client has been served.                           |
+ * | 4 | The record of the import is stored. The ports open.    | Nothing is imported again, so what is deleted stays deleted.   |
+ */
+#include "common/base/mem.h"
+#include "common/io/log.h"
+#include "common/secrets/master_key.h"
+#include "features/migration/disks/disk_identities.h"
+#include "features/migration/disks/disk_listing.h"
+#include "features/migration/disks/disk_source.h"
+#include "features/migration/disks/minio_check.h"
+#include "features/migration/users/import_run.h"
+#include "features/remote/pool/remote_pool.h"
+#include "features/service/json_setting.h"
+#include "server/admin/admin_api.h"
+#include "server/config/minio_restrictions.h"
+#include "server/datadir/minio_layout.h"
+#include "server/server.h"
+#include "server/start/server_steps.h"
+
+#define SKIPPED_NAMES_MAX 20 /* in the record. The log has all */
+
+/* ---- before anything is written ---- */
+
+static bool any_has_minio(const struct server_options *options)
+{
+    for (unsigned i = 0; i < options->dir_count; i++) {
+        if (minio_layout_has_minio(options->dirs[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum errc drives_open(struct server *server, struct error *e)
+{
+    const struct server_options *options = &server->options;
+    struct minio_drives *drives = NULL;
+    struct master_key key;
+    if (minio_drives_open(options->dirs, options->dir_count, &drives, e) != ERRC_OK) {
+        return e->code;
+    }
+    if (options->master_key_file != NULL && master_key_file_read(options->master_key_file, &key, NULL) == ERRC_OK) {
+        drives->has_master_key = true;
+        memcpy(drives->master_key, key.bytes, sizeof(drives->master_key));
+        mem_wipe(&key, sizeof(key));
+    }
+    server->minio_source = mem_alloc(sizeof(*server->minio_source));
+    disk_source_init(server->minio_source, drives);
+    return ERRC_OK;
+}
+
+static enum errc drives_check(const struct drive_view *view, struct iam_archive *archive, struct error *e)
+{
+    if (minio_restrictions_check(e) != ERRC_OK || minio_check_importable(view, e) != ERRC_OK) {
+        return e->code;
+    }
+    return disk_identities_read(view, archive, e);
+}
+
+enum errc server_step_minio_drives(struct server *server, struct error *e)
+{
+    struct error cause = ERROR_INIT;
+    if (!any_has_minio(&server->options)) {
+        return ERRC_OK;
+    }
+    if (drives_open(server, &cause) != ERRC_OK) {
+        if (server->first_start) {
+            return error_set(e, cause.code, "%s", cause.text);
+        }
+        LOG_WARN(log_event("minio_drives_unreadable"), log_error_of(&cause));
+        return ERRC_OK;
+    }
+    DRIVE_VIEW(view, server->minio_source->drives);
+    struct iam_archive archive = { .files = { NULL } };
+    enum errc rc = minio_check_not_running(view.drives, e);
+    if (rc == ERRC_OK && server->first_start) {
+        rc = drives_check(&view, &archive, e);
+    }
+    iam_archive_close(&archive);
+    return rc;
+}
+
+void server_minio_drives_close(struct server *server)
+{
+    if (server->minio_source != NULL) {
+        minio_drives_close(server->minio_source->drives);
+        mem_free(server->minio_source);
+        server->minio_source = NULL;
+    }
+}
+
+/* ---- the import ---- */
+
+static void skipped_note(json_t *record, const char *kind, const char *name, const char *reason)
+{
+    json_t *skipped = json_object_get(record, "skipped"), *count = json_object_get(record, "skipped_count");
+    LOG_WARN(log_event("minio_import_skipped"), log_text("kind", kind), log_text("name", name), log_text("reason", reason));
+    (void)json_integer_set(count, json_integer_value(count) + 1);
+    if (json_array_size(skipped) < SKIPPED_NAMES_MAX) {
+        (void)json_array_append_new(skipped, json_pack("{s:s,s:s,s:s}", "kind", kind, "name", name, "reason", reason));
+    }
+}
+
+static enum errc identities_import(struct server *server, const struct iam_archive *archive, json_t *record, struct error *e)
+{
+    const char *root_key = server->credentials.access_key;
+    const struct import_options options = {
+        .archive = archive, .account = server->context.root->account.number, .root_access_key = root_key, .source_root = root_key
+    };
+    for (json_int_t position = 0;;) {
+        json_auto_t *page = NULL;
+        if (import_run_page(&server->context, &options, (size_t)position, &page, e) != ERRC_OK) {
+            return error_wrap(e, "importing MinIO's users");
+        }
+        const json_t *items = json_object_get(page, "items");
+        for (size_t i = 0; i < json_array_size(items); i++) {
+            const json_t *item = json_array_get(items, i);
+            const char *reason = json_string_value(json_array_get(json_object_get(item, "details"), 0));
+            if (strcmp(iam_archive_text(item, "action"), "skip") == 0) {
+                skipped_note(record, iam_archive_text(item, "kind"), iam_archive_text(item, "name"), reason != NULL ? reason : "");
+            }
+        }
+        if (!json_is_integer(json_object_get(page, "next"))) {
+            return ERRC_OK;
+        }
+        position = json_integer_value(json_object_get(page, "next"));
+    }
+}
+
+typedef unsigned admin_command(const struct admin_query *query, json_t **ret_json, struct error *e);
+
+/* Takes the body. NULL: it was refused. */
+static json_t *command_run(struct server *server, admin_command *command, json_t *body, struct error *e)
+{
+    json_t *answer = NULL;
+    const struct admin_query query = { .server = server, .process = &server->context, .body = body };
+    const unsigned status = command(&query, &answer, e);
+    json_decref(body);
+    if (status != 200) {
+        json_decref(answer);
+        return NULL;
+    }
+    return answer;
+}
+
+static enum errc remote_add(struct server *server, struct error *e)
+{
+    json_t *body = json_pack("{s:s,s:b,s:[s],s:{s:s,s:s,s:s}}", "name", LOCAL_SOURCE_REMOTE, "replace", true, "accounts", ACCOUNT_ROOT_NAME,
+                             "settings", "url", "http://" LOCAL_SOURCE_HOST, "access-key", "unused", "secret-key", "unused");
+    json_auto_t *remote = command_run(server, admin_remote_add, body, e);
+    return remote != NULL ? ERRC_OK : error_wrap(e, "adding the remote " LOCAL_SOURCE_REMOTE);
+}
+
+/* Without any other setting, a bucket allows no more than it did. MinIO applies a bucket's policy only to grant anonymous access. */
+static enum errc problems_waive(const char *bucket, const json_t *plan, json_t *without, json_t *record, struct error *e)
+{
+    const json_t *problems = json_object_get(plan, "problems");
+    if (json_is_string(json_object_get(plan, "refusal"))) {
+        return error_set(e, ERRC_INVALID, "%s", iam_archive_text(plan, "refusal"));
+    }
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const json_t *problem = json_array_get(problems, i);
+        const char *setting = iam_archive_text(problem, "setting"), *reason = iam_archive_text(problem, "reason");
+        const bool blocks = json_is_true(json_object_get(problem, "blocks"));
+        if (blocks && (strcmp(setting, "lock") == 0 || strcmp(setting, "quota") == 0)) {
+            return error_set(e, ERRC_INVALID, "its setting '%s' would be lost: %s", setting, reason);
+        }
+        if (blocks || strcmp(setting, "replication") == 0) {
+            skipped_note(record, setting, bucket, reason);
+            (void)json_array_append_new(without, json_string(setting));
+        }
+    }
+    return ERRC_OK;
+}
+
+static json_t *start_body(const char *bucket, const char *member, json_t *value)
+{
+    return json_pack("{s:s,s:s,s:O}", "remote", LOCAL_SOURCE_REMOTE, "bucket", bucket, member, value);
+}
+
+static enum errc bucket_import(struct server *server, const char *bucket, json_t *record, struct error *e)
+{
+    json_auto_t *without = json_array(), *plan = command_run(server, admin_migration_start, start_body(bucket, "dry_run", json_true()), e);
+    json_auto_t *started = plan != NULL && problems_waive(bucket, plan, without, record, e) == ERRC_OK
+                               ? command_run(server, admin_migration_start, start_body(bucket, "without", without), e)
+                               : NULL;
+    return started != NULL ? ERRC_OK : error_wrap(e, "MinIO's bucket '%s' cannot be served, so change or remove it with MinIO", bucket);
+}
+
+static enum errc import_run(struct server *server, struct error *e)
+{
+    DRIVE_VIEW(view, server->minio_source->drives);
+    struct iam_archive archive = { .files = { NULL } };
+    json_auto_t *buckets = json_array();
+    json_auto_t *record = json_pack("{s:s,s:I,s:i,s:[]}", "deployment", view.drives->deployment, "last_write_ns",
+                                    (json_int_t)drive_view_last_write_ns(&view), "skipped_count", 0, "skipped");
+    const bool has_users = drives_check(&view, &archive, e) == ERRC_OK && identities_import(server, &archive, record, e) == ERRC_OK;
+    iam_archive_close(&archive);
+    if (!has_users || disk_buckets_list(&view, buckets, e) != ERRC_OK || remote_add(server, e) != ERRC_OK) {
+        return e->code;
+    }
+    for (size_t i = 0; i < json_array_size(buckets); i++) {
+        if (bucket_import(server, json_string_value(json_array_get(buckets, i)), record, e) != ERRC_OK) {
+            return e->code;
+        }
+    }
+    LOG_INFO(log_event("minio_import_started"), log_u64("buckets", json_array_size(buckets)), log_u64("drives", view.drives->drive_count),
+             log_u64("missing", view.missing_count));
+    return json_setting_put(&server->context, SETTING_MINIO_DRIVES, json_incref(record), e);
+}
+
+enum errc server_step_minio_import(struct server *server, struct error *e)
+{
+    if (!minio_layout_applies(server->options.dirs, server->options.dir_count)) {
+        return ERRC_OK;
+    }
+    json_auto_t *record = json_setting_get(&server->context, SETTING_MINIO_DRIVES, e);
+    if (record == NULL) {
+        return e->code;
+    }
+    const char *deployment = json_string_value(json_object_get(record, "deployment"));
+    if (server->minio_source == NULL) {
+        return deployment != NULL ? ERRC_OK : error_set(e, ERRC_UNAVAILABLE, "MinIO's drives have not been imported, and cannot be read");
+    }
+    if (deployment != NULL && strcmp(deployment, server->minio_source->drives->deployment) != 0) {
+        LOG_WARN(log_event("minio_drives_unreadable"), log_text("error", "they belong to another MinIO than the one that was imported"));
+        server_minio_drives_close(server);
+        return ERRC_OK;
+    }
+    remote_pool_attach(server->context.sources, &server->minio_source->local);
+    return deployment != NULL ? ERRC_OK : import_run(server, e);
+}
