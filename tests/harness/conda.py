@@ -14,8 +14,8 @@ VERSIONS = {"litestream": "0.5.10", "minio-client": "2025.08.13.08.35.41", "open
 
 @one_at_a_time
 def programs(package: str) -> str:
-    """The folder with the commands of a package."""
-    folder = os.path.join(CACHE, "conda-" + package)
+    """The folder with the commands of a package, which may be given as NAME==VERSION."""
+    folder = os.path.join(CACHE, "conda-" + package.replace("==", "-"))
     done_mark = os.path.join(folder, "done")
     micromamba = shutil.which("micromamba")
     version = VERSIONS.get(package)

@@ -111,7 +111,7 @@ def data_of_minio_is_left_alone(world):
     dirs = world.dirs(2)
     os.makedirs(os.path.join(dirs[1], ".minio.sys", "buckets"))
     os.makedirs(os.path.join(dirs[1], "disk"))  # a bucket that is called like our superblock
-    world.refused(dirs, [dirs[1], "MinIO", "docs/guides/from-minio.md"])
+    world.refused(dirs, [".minio.sys/format.json"])
     equal(sorted(listing(dirs[1])), [".minio.sys", ".minio.sys/buckets", "disk"], "files")
 
 

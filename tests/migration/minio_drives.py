@@ -1,0 +1,272 @@
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+"""Cairn starts on the drives that a real MinIO has written, and must answer as that did.
+
+    tests/migration/minio_drives.py [--list | CASE...]
+"""
+import json
+import os
+import random
+import shutil
+import urllib.request
+from pathlib import Path
+
+import botocore.exceptions
+
+from tests.harness.counter import equal, true
+from tests.harness.server_world import has, run_cases
+from tests.migration.drives_world import OLDEST, REMOTE, DrivesMinio, assert_snapshot, compressible, finish, snapshot, write_history
+from tests.migration.migration_world import KMS_KEY, MIB, client, code_of, fill, put_parts
+
+SEED = int(os.environ.get("SEED", "1"))
+
+
+def status_of(call, **arguments):
+    try:
+        answer = call(**arguments)
+        if "Body" in answer:
+            answer["Body"].read()
+    except botocore.exceptions.ClientError as error:
+        return error.response["ResponseMetadata"]["HTTPStatusCode"]
+    return 200
+
+
+def paused(minio, *options, **variables):
+    up = minio.cairn(*options, **variables)
+    up.ask("migrate", "pause", REMOTE)
+    return up
+
+
+def served_and_imported(minio, expected):
+    minio.stop()
+    before = minio.fingerprint()
+    up = paused(minio)
+    assert_snapshot(up.boto, expected, "while they are on MinIO's drives")
+    finish(up)
+    equal(up.stop(), 0, "the exit status")
+    equal(minio.fingerprint(), before, "MinIO's files")
+    for path in (path for drive in minio.drives for path in drive.iterdir() if path.name != ".cairn"):
+        shutil.rmtree(path)
+    assert_snapshot(minio.cairn().boto, expected, "without MinIO's files")
+
+
+def history_on(world, drive_count, **settings):
+    minio = DrivesMinio(world, drive_count, **settings)
+    write_history(minio.boto, "history", SEED + drive_count, 80, minio.has_key)
+    return minio, snapshot(minio.boto)
+
+
+def one_drive(world):
+    minio = DrivesMinio(world, 1)
+    fill(minio.boto, kms_key=KMS_KEY)
+    write_history(minio.boto, "history", SEED, 60)
+    served_and_imported(minio, snapshot(minio.boto))
+
+
+def four_drives(world):
+    served_and_imported(*history_on(world, 4))
+
+
+def two_pools(world):
+    minio, expected = history_on(world, 2, pools=2, has_key=False)
+    minio.stop()
+    world.refused(minio.drives[:2], ["2 pools", "name them all"], env=minio.shared_variables())
+    served_and_imported(minio, expected)
+
+
+def the_oldest_release_without_aes_instructions(world):
+    """It then encrypts with ChaCha20."""
+    served_and_imported(*history_on(world, 4, package=OLDEST, GODEBUG="cpu.aes=off"))
+
+
+def flip_bytes(drive, rng):
+    for path in drive.rglob("*"):
+        if path.is_file() and path.name != "format.json" and path.stat().st_size > 0:
+            data = bytearray(path.read_bytes())
+            data[rng.randrange(len(data))] ^= 1 << rng.randrange(8)
+            path.write_bytes(data)
+
+
+def six_drives_missing_damaged_and_rolled_back(world):
+    minio = DrivesMinio(world, 6)
+    write_history(minio.boto, "history", SEED, 40)
+    minio.stop()
+    earlier = Path(world.base) / "earlier"
+    shutil.copytree(minio.drives[4], earlier)
+    minio.start()
+    rows = minio.boto.list_object_versions(Bucket="history")["Versions"]
+    for row in rows[::2]:
+        minio.boto.delete_object(Bucket="history", Key=row["Key"], VersionId=row["VersionId"])
+    for row in rows[1::4]:
+        minio.boto.put_object_tagging(Bucket="history", Key=row["Key"], VersionId=row["VersionId"],
+                                      Tagging={"TagSet": [{"Key": "later", "Value": "yes"}]})
+    write_history(minio.boto, "later", SEED + 1, 40)
+    expected = snapshot(minio.boto)
+    minio.stop()
+    shutil.rmtree(minio.drives[4])
+    shutil.copytree(earlier, minio.drives[4])
+    flip_bytes(minio.drives[1], random.Random(SEED))
+    up = paused(minio)
+    assert_snapshot(up.boto, expected, "with a drive that is rolled back and one that is damaged")
+    up.stop()
+    minio.forget_cairn()
+    for drive in minio.drives[:5:4] + minio.drives[1:2]:
+        shutil.rmtree(drive)
+        drive.mkdir()
+    served_and_imported(minio, expected)
+
+
+def a_version_in_doubt_is_never_absent(world):
+    minio = DrivesMinio(world, 4, has_key=False)
+    minio.boto.create_bucket(Bucket="bucket")
+    for key in ("kept", "only/on/one"):
+        minio.boto.put_object(Bucket="bucket", Key=key, Body=b"bytes")
+    minio.stop()
+    for drive in minio.drives[1:3]:
+        shutil.rmtree(drive / "bucket/only")
+    hidden = minio.drives[3] / "hidden"
+    (minio.drives[3] / ".minio.sys").rename(hidden)
+    up = minio.cairn()
+    equal([status_of(up.boto.get_object, Bucket="bucket", Key=key) for key in ("kept", "only/on/one", "absent")], [200, 503, 404], "reads")
+    equal(status_of(up.boto.list_objects_v2, Bucket="bucket"), 503, "a listing")
+    has(up.run("migrate", "start", REMOTE, "bucket", "--wait", status=1).stdout, "missing", "the report")
+    up.run("migrate", "finish", REMOTE, status=1)
+    hidden.rename(minio.drives[3] / ".minio.sys")
+    equal(up.boto.get_object(Bucket="bucket", Key="only/on/one")["Body"].read(), b"bytes", "with the drive back")
+    finish(up)
+
+
+def ranges_and_listings_match(world):
+    minio, rng = DrivesMinio(world, 4), random.Random(SEED)
+    s3, bodies = minio.boto, {}
+    s3.create_bucket(Bucket="bucket")
+    for key, settings in (("z/plain", {}), ("z/packed.log", {}), ("z/secret", {"ServerSideEncryption": "AES256"}),
+                          ("z/both.log", {"ServerSideEncryption": "AES256"})):
+        parts = {1: compressible(rng, 5 * MIB + 1), 4: compressible(rng, MIB + 9)}
+        put_parts(s3, "bucket", key, parts, **settings)
+        bodies[key] = b"".join(parts.values())
+    names = ("a", "a-", "a!b", "a0", "b")
+    keys = {"/".join(rng.choices(names, k=rng.randint(1, 3))) + rng.choice(("", "", "/")) for _ in range(90)}
+    for key in keys:  # some lie below others, which MinIO's own listing hides
+        s3.put_object(Bucket="bucket", Key=key, Body=b"")
+    keys = sorted({key for key in keys if status_of(s3.head_object, Bucket="bucket", Key=key) == 200} | bodies.keys())
+    up = paused(minio)
+    for key, body in bodies.items():
+        for first in (0, 65_535, MIB - 1, 5 * MIB, len(body) - 1, rng.randrange(len(body))):
+            got = up.boto.get_object(Bucket="bucket", Key=key, Range=f"bytes={first}-{first + 70_000}")["Body"].read()
+            true(got == body[first:first + 70_001], f"the range of {key} from {first}")
+    for _ in range(150):
+        prefix, after = rng.choice(keys)[:rng.randint(0, 4)], rng.choice(keys)[:rng.randint(0, 6)]
+        delimiter = rng.choice(("", "/", "/", "-"))
+        expected = {prefix + "".join(key[len(prefix):].partition(delimiter or "\0")[:2]) for key in keys if key.startswith(prefix)}
+        pages = up.boto.get_paginator("list_objects").paginate(Bucket="bucket", Prefix=prefix, Delimiter=delimiter, Marker=after,
+                                                               PaginationConfig={"PageSize": rng.choice((2, 9))})
+        found = [row.get("Key") or row["Prefix"] for page in pages for row in page.get("Contents", []) + page.get("CommonPrefixes", [])]
+        equal(sorted(found), sorted(name for name in expected if name > after), f"the listing of {prefix!r} by {delimiter!r} after {after!r}")
+    finish(up)
+    equal([row["Key"] for row in up.boto.list_objects_v2(Bucket="bucket")["Contents"]], keys, "the keys after the import")
+
+
+def policy_file(minio, name, *statements):
+    Path(minio.world.base, name).write_text(json.dumps({"Version": "2012-10-17", "Statement": statements}), encoding="utf-8")
+    return name
+
+
+def users_and_settings_come_once(world):
+    minio = DrivesMinio(world, 4)
+    minio.boto.create_bucket(Bucket="bucket")
+    for key in ("open", "secret"):
+        minio.boto.put_object(Bucket="bucket", Key=key, Body=b"bytes")
+    deny = {"Effect": "Deny", "Action": ["s3:GetObject"], "Resource": ["arn:aws:s3:::bucket/secret"]}
+    only_list = {"Effect": "Allow", "Action": ["s3:ListBucket"], "Resource": ["arn:aws:s3:::bucket"]}
+    for line in (f"admin policy create old no-secret {policy_file(minio, 'deny.json', deny)}", "admin user add old ann ann-secret",
+                 "admin user add old Ann other-secret", "admin user add old bob bob-secret", "admin user add old cyd cyd-secret",
+                 "admin policy attach old readwrite --user bob", "admin policy attach old readonly --user cyd",
+                 "admin policy attach old readwrite --user ann", "admin group add old limited bob",
+                 "admin policy attach old no-secret --group limited", "admin user disable old cyd",
+                 "admin user svcacct add old bob --access-key bob-inherits --secret-key bob-inherits-secret",
+                 "admin user svcacct add old bob --access-key bob-lists --secret-key bob-lists-secret --policy "
+                 + policy_file(minio, "list.json", only_list), "anonymous set download old/bucket", "quota set old/bucket --size 1GB",
+                 "tag set old/bucket team=data", "ilm rule add --expire-days 300 old/bucket"):
+        minio.mc(*line.split())
+
+    def rights(port):
+        clients = {name: client(port, name, f"{name}-secret") for name in ("bob", "cyd", "bob-inherits", "bob-lists")}
+        return {name: [status_of(s3.get_object, Bucket="bucket", Key=key) for key in ("open", "secret")] +
+                [status_of(s3.list_objects_v2, Bucket="bucket")] for name, s3 in clients.items()}
+    expected = rights(minio.port)
+    up = minio.cairn()
+    equal(rights(up.port), expected, "what each key may do")
+    has(up.log, ["minio_import_skipped", "case"], "the log")
+    true(status_of(client(up.port, "Ann", "other-secret").get_object, Bucket="bucket", Key="open") == 403, "Ann has not got ann's rights")
+    with urllib.request.urlopen(f"http://127.0.0.1:{up.port}/bucket/open") as answer:
+        equal(answer.read(), b"bytes", "an anonymous read")
+    equal(up.boto.get_bucket_tagging(Bucket="bucket")["TagSet"], [{"Key": "team", "Value": "data"}], "the bucket's tags")
+    has(up.text("quota", "list"), "bucket", "the quotas")
+    finish(up)
+    equal(up.boto.get_bucket_lifecycle_configuration(Bucket="bucket")["Rules"][0]["Status"], "Enabled", "the lifecycle rule")
+    up.ask("user", "disable", "bob")
+    up.boto.delete_objects(Bucket="bucket", Delete={"Objects": [{"Key": "open"}, {"Key": "secret"}]})
+    up.boto.delete_bucket(Bucket="bucket")
+    up.stop()
+    up = minio.cairn()
+    equal(code_of(up.boto.head_bucket, Bucket="bucket"), "404", "the deleted bucket after a restart")
+    equal(status_of(client(up.port, "bob", "bob-secret").list_buckets), 403, "the disabled user after a restart")
+    up.stop()
+    minio.start()
+    equal(rights(minio.port), expected, "the way back")
+
+
+def the_first_start_is_refused_with_the_remedy(world):
+    minio = DrivesMinio(world, 4)
+    minio.mc("admin", "config", "set", "old", "api", "cors_allow_origin=https://app.example.org")
+    variables = minio.shared_variables()
+    up = world.spawn(minio.drives, env=variables)
+    equal(up.wait_for_end(), 1, "the exit status beside a running MinIO")
+    has(up.log, "MinIO is running", "the message")
+    minio.stop()
+    world.refused(minio.drives, ["cors_allow_origin", "MINIO_API_CORS_ALLOW_ORIGIN"], env=variables)
+    variables["MINIO_API_CORS_ALLOW_ORIGIN"] = "https://app.example.org"
+    world.refused(minio.drives, ["MINIO_WORM"], env=variables | {"MINIO_WORM": "on"})
+    world.refused(minio.drives, ["encrypted", "MINIO_KMS_SECRET_KEY"], env=variables | {"MINIO_KMS_SECRET_KEY": "a:" + os.urandom(32).hex()})
+    world.refused(minio.drives[:2], ["4 drives", "several machines"], env=variables)
+    format_file = minio.drives[0] / ".minio.sys/format.json"
+    text = format_file.read_text()
+    for changed, words in ((text.replace('"version":"3"', '"version":"4"'), "does not know"), ('{"format":"fs"}', "October 2022")):
+        format_file.write_text(changed)
+        world.refused(minio.drives, [words, "cairn migrate"], env=variables)
+    format_file.write_text(text)
+    minio.cairn(**variables)
+
+
+def what_cannot_be_read_blocks_the_finish(world):
+    minio = DrivesMinio(world, 1, has_key=False)
+    minio.boto.create_bucket(Bucket="bucket")
+    keys = ("bad-bytes", "bad-meta", "future", "linked", "linked-part")
+    for key in (*keys, "good"):
+        minio.boto.put_object(Bucket="bucket", Key=key, Body=os.urandom(300_000))
+    minio.stop()
+    folder, outside = minio.drives[0] / "bucket", Path(world.dir("outside"))
+    for path, offset in ((next(folder.glob("bad-bytes/*/part.1")), 100), (folder / "bad-meta/xl.meta", 40), (folder / "future/xl.meta", 6)):
+        data = bytearray(path.read_bytes())
+        data[offset] ^= 8
+        path.write_bytes(data)
+    for path in (folder / "linked", next(folder.glob("linked-part/*/part.1"))):
+        path.symlink_to(path.rename(outside / path.name))
+    up = minio.cairn()
+    equal([status_of(up.boto.get_object, Bucket="bucket", Key=key) for key in keys], [503] * len(keys), "reads")
+    equal([row["Key"] for row in up.boto.list_objects_v2(Bucket="bucket")["Contents"]], sorted([*keys, "good"]), "the listing")
+    for key in ("../bucket/good", "good/../good", "/good", "good/xl.meta", "good__XLDIR__", "x" * 300):
+        equal(status_of(up.boto.get_object, Bucket="bucket", Key=key), 404, f"a read of {key[:20]}")
+    up.run("migrate", "start", REMOTE, "--wait", status=1)
+    has(up.run("migrate", "verify", REMOTE, status=1).stdout, keys, "the comparison")
+    up.run("migrate", "finish", REMOTE, status=1)
+    for key in keys:
+        up.boto.put_object(Bucket="bucket", Key=key, Body=b"uploaded again")
+    finish(up)
+
+
+if __name__ == "__main__":
+    run_cases("minio_drives", {case.__name__: case for case in (
+        one_drive, four_drives, two_pools, the_oldest_release_without_aes_instructions, six_drives_missing_damaged_and_rolled_back,
+        a_version_in_doubt_is_never_absent, ranges_and_listings_match, users_and_settings_come_once,
+        the_first_start_is_refused_with_the_remedy, what_cannot_be_read_blocks_the_finish)})
