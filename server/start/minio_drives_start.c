@@ -14,6 +14,7 @@
 #include "features/migration/disks/disk_listing.h"
 #include "features/migration/disks/disk_source.h"
 #include "features/migration/disks/minio_check.h"
+#include "features/migration/disks/system_file.h"
 #include "features/migration/users/import_run.h"
 #include "features/remote/pool/remote_pool.h"
 #include "features/service/json_setting.h"
@@ -193,6 +194,15 @@ static enum errc bucket_import(struct server *server, const char *bucket, json_t
     return started != NULL ? ERRC_OK : error_wrap(e, "MinIO's bucket '%s' cannot be served, so change or remove it with MinIO", bucket);
 }
 
+static void tiers_note(const struct drive_view *view, json_t *record)
+{
+    struct enc tiers = ENC_INIT;
+    if (system_file_read(view, slice_str("config/tier-config.bin"), &tiers, NULL) != ERRC_NOT_FOUND) {
+        skipped_note(record, "tiers", "all", "objects that MinIO has moved to a tier cannot be read: read them with MinIO, and upload them again");
+    }
+    enc_free(&tiers);
+}
+
 static enum errc import_run(struct server *server, struct error *e)
 {
     DRIVE_VIEW(view, server->minio_source->drives);
@@ -205,6 +215,7 @@ static enum errc import_run(struct server *server, struct error *e)
     if (!has_users || disk_buckets_list(&view, buckets, e) != ERRC_OK || remote_add(server, e) != ERRC_OK) {
         return e->code;
     }
+    tiers_note(&view, record);
     for (size_t i = 0; i < json_array_size(buckets); i++) {
         if (bucket_import(server, json_string_value(json_array_get(buckets, i)), record, e) != ERRC_OK) {
             return e->code;

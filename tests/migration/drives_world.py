@@ -101,8 +101,8 @@ def write_step(s3, place, rng, has_key):
 
 
 def snapshot(s3):
-    """Everything that a client can read, by bucket."""
-    return {bucket["Name"]: bucket_content(s3, bucket["Name"], page=7) for bucket in s3.list_buckets()["Buckets"]}
+    """Everything that a client can read, by bucket. In one page, because the oldest MinIO repeats versions after a marker."""
+    return {bucket["Name"]: bucket_content(s3, bucket["Name"]) for bucket in s3.list_buckets()["Buckets"]}
 
 
 def assert_snapshot(s3, expected, what):

@@ -10,12 +10,15 @@ import shutil
 import urllib.request
 from pathlib import Path
 
+import boto3
 import botocore.exceptions
 
 from tests.harness.counter import equal, true
+from tests.harness.process import run
 from tests.harness.server_world import has, run_cases
+from tests.harness.waiting import until
 from tests.migration.drives_world import OLDEST, REMOTE, DrivesMinio, assert_snapshot, compressible, finish, snapshot, write_history
-from tests.migration.migration_world import KMS_KEY, MIB, client, code_of, fill, put_parts
+from tests.migration.migration_world import KMS_KEY, MIB, Minio, client, code_of, fill, put_parts
 
 SEED = int(os.environ.get("SEED", "1"))
 
@@ -252,21 +255,49 @@ def what_cannot_be_read_blocks_the_finish(world):
         path.write_bytes(data)
     for path in (folder / "linked", next(folder.glob("linked-part/*/part.1"))):
         path.symlink_to(path.rename(outside / path.name))
+    linked_part = str(next(folder.glob("linked-part/*/part.1")).relative_to(folder))  # Cairn does not look whether it leads to a folder
+    keys += ("linked/?", linked_part, f"{linked_part}/?")
     up = minio.cairn()
     equal([status_of(up.boto.get_object, Bucket="bucket", Key=key) for key in keys], [503] * len(keys), "reads")
     equal([row["Key"] for row in up.boto.list_objects_v2(Bucket="bucket")["Contents"]], sorted([*keys, "good"]), "the listing")
     for key in ("../bucket/good", "good/../good", "/good", "good/xl.meta", "good__XLDIR__", "x" * 300):
         equal(status_of(up.boto.get_object, Bucket="bucket", Key=key), 404, f"a read of {key[:20]}")
     up.run("migrate", "start", REMOTE, "--wait", status=1)
-    has(up.run("migrate", "verify", REMOTE, status=1).stdout, keys, "the comparison")
+    has(up.run("migrate", "verify", REMOTE, status=1).stdout, keys[:5], "the comparison")
     up.run("migrate", "finish", REMOTE, status=1)
     for key in keys:
         up.boto.put_object(Bucket="bucket", Key=key, Body=b"uploaded again")
     finish(up)
 
 
+def tiered_objects_and_sse_c_are_named(world):
+    minio, tier = DrivesMinio(world, 1), Minio(world, "tier")
+    tier.boto.create_bucket(Bucket="cold")
+    minio.boto.create_bucket(Bucket="bucket")
+    minio.mc("ilm", "tier", "add", "minio", "old", "COLD", "--endpoint", tier.url, "--access-key", tier.keys[0], "--secret-key", tier.keys[1],
+             "--bucket", "cold")
+    minio.mc("ilm", "rule", "add", "old/bucket", "--prefix", "tiered", "--transition-days", "0", "--transition-tier", "COLD")
+    minio.boto.put_object(Bucket="bucket", Key="tiered", Body=os.urandom(300_000))
+    until("MinIO has moved it", lambda: minio.boto.head_object(Bucket="bucket", Key="tiered").get("StorageClass") == "COLD")
+    minio.stop()
+    certificates = world.dir("certificates")  # MinIO takes a customer's key only over HTTPS
+    run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=minio", "-addext", "subjectAltName=IP:127.0.0.1",
+         "-keyout", "private.key", "-out", "public.crt"], None, certificates)
+    minio.process = minio.spawn([*minio.command(), "--certs-dir", certificates])
+    minio.boto = boto3.client("s3", endpoint_url=f"https://127.0.0.1:{minio.port}", verify=f"{certificates}/public.crt",
+                              aws_access_key_id=minio.keys[0], aws_secret_access_key=minio.keys[1], region_name="us-east-1")
+    until("MinIO serves HTTPS", minio.serves)
+    minio.boto.put_object(Bucket="bucket", Key="customer", Body=b"bytes", SSECustomerAlgorithm="AES256", SSECustomerKey="k" * 32)
+    up = minio.cairn()
+    has(up.log, "moved to a tier", "the log of the start")
+    equal([status_of(up.boto.get_object, Bucket="bucket", Key=key) for key in ("tiered", "customer")], [503, 503], "reads")
+    equal([row["Size"] for row in up.boto.list_objects_v2(Bucket="bucket")["Contents"]], [5, 300_000], "the listed sizes")
+    has(up.run("migrate", "start", REMOTE, "--wait", status=1).stdout, ["SSE-C", "tier", "Read it with MinIO"], "the report")
+    up.run("migrate", "finish", REMOTE, status=1)
+
+
 if __name__ == "__main__":
     run_cases("minio_drives", {case.__name__: case for case in (
         one_drive, four_drives, two_pools, the_oldest_release_without_aes_instructions, six_drives_missing_damaged_and_rolled_back,
         a_version_in_doubt_is_never_absent, ranges_and_listings_match, users_and_settings_come_once,
-        the_first_start_is_refused_with_the_remedy, what_cannot_be_read_blocks_the_finish)})
+        the_first_start_is_refused_with_the_remedy, what_cannot_be_read_blocks_the_finish, tiered_objects_and_sse_c_are_named)})

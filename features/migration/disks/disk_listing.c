@@ -217,7 +217,8 @@ enum errc disk_listing_read(const struct drive_view *view, const struct remote_l
     const bool has_limit = listing->limit > 0 && listing->limit < REMOTE_PAGE_ROWS_MAX;
     struct page_writer writer = { listing, is_job, has_limit ? listing->limit : REMOTE_PAGE_ROWS_MAX, arena, ret };
     struct key_walk walk = {
-        .view = view, .bucket = listing->bucket, .prefix = listing->prefix, .first = listing->after_key, .visit = on_name, .data = &writer
+        .view = view, .bucket = listing->bucket, .prefix = listing->prefix, .first = listing->after_key, .visit = on_name, .data = &writer,
+        .passes_closed_folders = true
     };
     struct error cause = ERROR_INIT;
     *ret = (struct remote_page){ .entries = arena_alloc(arena, writer.limit * sizeof(*ret->entries)) };
@@ -227,5 +228,6 @@ enum errc disk_listing_read(const struct drive_view *view, const struct remote_l
     if (disk_bucket_find(view, listing->bucket, &cause) != ERRC_OK) {
         return error_set(e, ERRC_UNAVAILABLE, "%s", cause.text);
     }
-    return key_walk_run(&walk, e);
+    const enum errc rc = key_walk_run(&walk, &cause);
+    return rc == ERRC_OK ? rc : error_set(e, rc == ERRC_DENIED ? ERRC_UNAVAILABLE : rc, "%s", cause.text);
 }

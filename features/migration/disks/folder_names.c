@@ -203,6 +203,9 @@ static enum errc drive_read(const struct folder_reading *reading, unsigned drive
 {
     int fd = -1;
     enum errc rc = drive_file_open(reading->view, drive, reading->bucket, reading->path, true, &fd);
+    if (rc == ERRC_IO) {
+        return ERRC_DENIED;
+    }
     if (rc != ERRC_OK) {
         return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
     }
@@ -229,17 +232,18 @@ static enum errc drives_read(const struct folder_reading *reading, bool *ret_is_
     enc_reset(&reading->names->offsets);
     *ret_is_whole = true;
     FOR_EACH_OF (set, drives->sets, drives->set_count) {
-        unsigned unknown_count = 0;
+        unsigned unknown_count = 0, closed_count = 0;
         for (unsigned drive = set->first; drive < set->first + set->count; drive++) {
             const enum errc rc = drive_read(reading, drive);
             if (rc == ERRC_LIMIT) {
                 return rc;
             }
             unknown_count += rc != ERRC_OK;
-            *ret_is_whole &= rc != ERRC_IO;
+            closed_count += rc == ERRC_DENIED;
+            *ret_is_whole &= rc == ERRC_OK || rc == ERRC_UNAVAILABLE;
         }
         if (2 * unknown_count > set->count) {
-            return ERRC_UNAVAILABLE;
+            return closed_count == unknown_count ? ERRC_DENIED : ERRC_UNAVAILABLE;
         }
     }
     return ERRC_OK;

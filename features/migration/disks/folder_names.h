@@ -21,7 +21,8 @@ void folder_cache_destroy(struct folder_cache *cache);
 
 /*
  * `path` is below the bucket, and may be empty. The caller releases *ret.
- * UNAVAILABLE: too few drives of a set can tell. LIMIT: the names take more than 256 MiB.
+ * UNAVAILABLE: too few drives of a set can tell. DENIED: the same, because it cannot be opened there, as a link cannot.
+ * LIMIT: the names take more than 256 MiB.
  */
 MUST_CHECK enum errc folder_names_read(const struct drive_view *view, struct slice bucket, struct slice path, struct folder_names **ret,
                                        struct error *e);

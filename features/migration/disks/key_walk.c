@@ -128,10 +128,15 @@ static enum errc folder_walk(struct walk_state *state, size_t path_len)
 {
     struct walk_level level = { .path_len = path_len };
     const struct slice path = slice_of(state->path, path_len > 0 ? path_len - 1 : 0);
-    enum errc rc = folder_names_read(state->walk->view, state->walk->bucket, path, &level.names, state->e);
-    if (rc == ERRC_OK) {
-        rc = names_visit(state, &level);
+    const enum errc found = folder_names_read(state->walk->view, state->walk->bucket, path, &level.names, state->e);
+    if (found == ERRC_DENIED && state->walk->passes_closed_folders && slice_starts(slice_of(state->path, path_len), state->walk->prefix)) {
+        error_clear(state->e);
+        return key_visit(state, path_with(state, &level, slice_str("?"), false));
     }
+    if (found != ERRC_OK) {
+        return found;
+    }
+    const enum errc rc = names_visit(state, &level);
     folder_names_release(level.names);
     enc_free(&level.deferred);
     return rc;

@@ -11,6 +11,7 @@ struct key_walk {
     /* Only disk_key_read() tells whether it is a key. An error ends the walk. */
     enum errc (*visit)(struct key_walk *walk, struct slice name, struct error *e);
     void *data;
+    bool passes_closed_folders; /* one that cannot be opened is no error: the name FOLDER/?, which cannot be read either, stands for it */
     /* The visitor may set these. */
     struct slice skipped; /* unless it is empty, names that begin so are left out */
     bool has_enough;
