@@ -244,6 +244,7 @@ void voter_checkpoint_begin(struct voter *voter)
     voter->checkpoints.under_way = true;
     voter->checkpoints.wanted = 0;
     voter->checkpoints.pinned_index = voter->peers == NULL ? voter_retention_single_pin(voter) : 0;
+    voter->checkpoints.absorbed_bytes = voter->checkpoints.log_bytes;
     voter->checkpoints.log_bytes = 0;
     voter->checkpoints.next = (struct checkpoint_info){ voter->applied.index, window_term(&voter->window, voter->applied.index) };
     entry_copy(voter, voter->applied.index, &voter->checkpoints.next_entry);

@@ -228,6 +228,9 @@ struct voter_space {
     uint64_t accepted_bytes;  /* of the commands since then */
     enum voter_room majority; /* of the voters, if this one leads */
     enum voter_room logged;
+    bool is_full[VOTER_DIRS_MAX];  /* each mirror, since a refusal or a measurement. Only a measurement ends that */
+    bool was_full[VOTER_DIRS_MAX]; /* before the measurement */
+    bool saw_checkpoint;           /* one was under way at the measurement */
 };
 
 /* Commands that wait for an entry. Written by voter_queue.c. */
@@ -282,6 +285,7 @@ struct voter_checkpoints {
     struct checkpoint_info newest; /* on all live mirrors */
     struct checkpoint_entry newest_entry;
     uint64_t log_bytes;            /* since then */
+    uint64_t absorbed_bytes;       /* of log, by the checkpoint that began last */
     uint64_t wanted;               /* one as soon as this index is applied; 0: none */
     struct timer timer;            /* armed: the log is worth one, if it goes on so slowly */
     bool flushed;                  /* its first half is done (old_log_look) */

@@ -13,6 +13,7 @@
 #define COMPACTION_BYTES_MAX (UINT64_C(2) << 30) /* rewritten files exist twice until the next checkpoint */
 #define KEPT_BYTES_MAX       (UINT64_C(4) << 30) /* of the reserve, only for what frees space */
 #define ORDINARY_PERCENT     60 /* of the reserve stays free of ordinary commands. Shards and their compaction reach into the rest */
+#define RESUME_PERCENT       10 /* of the reserve, besides, before a voter that has been full accepts them again */
 #define TIGHT_LOG_SHARE      8  /* on a nearly full disk, a log of this fraction of the reserve gets a checkpoint */
 #define RETENTION_BYTES      (UINT64_C(4) << 30) /* by default, plus twice the state: a larger one takes longer to copy */
 
@@ -31,7 +32,8 @@ static const struct voter_dir_space *space_of(const struct voter *voter, unsigne
 static uint64_t promised_bytes(const struct voter *voter)
 {
     const uint64_t state_bytes = voter->space.state_bytes;
-    return voter->space.accepted_bytes + voter->checkpoints.log_bytes +
+    const bool is_unmeasured = voter->checkpoints.under_way || voter->space.saw_checkpoint;
+    return voter->space.accepted_bytes + voter->checkpoints.log_bytes + (is_unmeasured ? voter->checkpoints.absorbed_bytes : 0) +
            (state_bytes < COMPACTION_BYTES_MAX ? state_bytes : COMPACTION_BYTES_MAX);
 }
 
@@ -40,14 +42,28 @@ static uint64_t floor_bytes(const struct voter_dir_space *space)
     return space->reserve_bytes / 100 * ORDINARY_PERCENT;
 }
 
+/* The estimate of what is promised varies, so without a margin a full voter would accept a command now and then. */
+static bool has_room(const struct voter *voter, unsigned index, const struct voter_dir_space *space)
+{
+    const uint64_t margin_bytes = voter->space.was_full[index] ? space->reserve_bytes / 100 * RESUME_PERCENT : 0;
+    return !voter->space.is_full[index] && space->free_bytes >= floor_bytes(space) + promised_bytes(voter) + margin_bytes;
+}
+
 static enum voter_room mirror_room(const struct voter *voter, unsigned index)
 {
     const struct voter_dir_space *space = voter->dirs.mirrors[index].state == MIRROR_LIVE ? space_of(voter, index) : NULL;
-    if (space == NULL || space->free_bytes >= floor_bytes(space) + promised_bytes(voter)) {
+    if (space == NULL || has_room(voter, index, space)) {
         return VOTER_ROOM_ENOUGH;
     }
     const uint64_t kept_bytes = space->reserve_bytes / 2 < KEPT_BYTES_MAX ? space->reserve_bytes / 2 : KEPT_BYTES_MAX;
     return space->free_bytes >= kept_bytes + voter->space.accepted_bytes ? VOTER_ROOM_RESERVE : VOTER_ROOM_EXHAUSTED;
+}
+
+static void full_mirrors_note(struct voter *voter)
+{
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        voter->space.is_full[i] = mirror_room(voter, i) != VOTER_ROOM_ENOUGH;
+    }
 }
 
 enum voter_room voter_own_room(const struct voter *voter)
@@ -105,6 +121,7 @@ enum errc voter_space_admit(struct voter *voter, struct slice command, struct er
     if (room != VOTER_ROOM_ENOUGH && voter->stores.now != NULL) {
         const enum machine_growth growth = machine_command_growth(voter->stores.now->machine, command);
         if (growth == GROWTH_ORDINARY || (growth == GROWTH_ESSENTIAL && room == VOTER_ROOM_EXHAUSTED)) {
+            full_mirrors_note(voter);
             return error_set(e, ERRC_NO_SPACE, "the disks that hold the metadata are full: delete object versions, or add space");
         }
     }
@@ -230,10 +247,13 @@ static void on_report(struct task *task)
     struct space_report *report = container_of(task, struct space_report, task);
     struct voter *voter = report->voter;
     const enum voter_room logged = voter->space.logged;
+    memcpy(report->space.was_full, voter->space.is_full, sizeof(report->space.was_full));
+    report->space.saw_checkpoint = voter->checkpoints.under_way;
     voter->space = report->space;
     mem_free(report);
     voter->space.retained_bytes = voter->retention.bytes;
     voter->space.logged = voter_own_room(voter);
+    full_mirrors_note(voter);
     if ((logged == VOTER_ROOM_ENOUGH) != (voter->space.logged == VOTER_ROOM_ENOUGH)) {
         voter_event(voter, logged == VOTER_ROOM_ENOUGH ? "metadata_full" : "metadata_has_room", "", "");
     }

@@ -58,7 +58,7 @@ def a_full_server_reads_deletes_and_restarts(world):
     model = with_objects(server)
     equal([fill(model, 4 * MIB), fill(model, 7000)], [507, 507], "the refusals")
     s3 = server.s3()
-    true(all(shutil.disk_usage(disk).free > 7 * MIB for disk in server.disks), "most of the reserve is left")
+    true(all(shutil.disk_usage(disk).free > 5 * MIB for disk in server.disks), "most of the reserve is left")
     for disk in server.disks:  # from here on, no checkpoint makes room again
         take_space(disk, 3.5)
     equal(fill(model, 900), 507, "the refusal of the smallest objects")

@@ -42,7 +42,7 @@ def take_space(folder, leave_percent):
     usage = shutil.disk_usage(folder)
     path = Path(folder, "ballast")
     with path.open("wb") as file:
-        os.posix_fallocate(file.fileno(), 0, usage.free - int(usage.total * leave_percent / 100))
+        os.posix_fallocate(file.fileno(), 0, max(1, usage.free - int(usage.total * leave_percent / 100)))
     return path
 
 

@@ -1273,6 +1273,8 @@ static void a_full_follower_keeps_up_but_does_not_work(void **state)
     assert_int_equal(seen_by_leader(full)->condition, VOTER_FULL);
     assert_true(seen_by_leader(full)->is_full);
     assert_int_equal(status_of(leader_of(&w))->replicas_behind, 0);
+    space_report(full, 65 << 20); /* enough for a voter that has not been full */
+    assert_int_equal(seen_by_leader(full)->condition, VOTER_FULL);
     space_report(full, 500 << 20);
     assert_int_equal(seen_by_leader(full)->condition, VOTER_WORKING);
     assert_false(seen_by_leader(full)->is_full);
