@@ -238,12 +238,27 @@ static bool is_gone(enum errc rc)
     return rc == ERRC_NOT_FOUND || rc == ERRC_DENIED || rc == ERRC_CONFLICT;
 }
 
+static uint64_t lock_inode(struct node_disk *disk)
+{
+    struct env_stat stat;
+    char *path = mem_format("%s/lock", disk->path);
+    const enum errc rc = disk->env->vt->stat_path(disk->env, path, &stat, NULL);
+    mem_free(path);
+    return rc == ERRC_OK ? stat.inode : 0;
+}
+
+/* FUSE and exFAT may renumber a file that nobody has open. The server keeps the lock file open, and a copy of the disk has another. */
+static bool is_same_folder(struct node_disk *disk, const struct superblock *found)
+{
+    return found->device == disk->device &&
+           (found->inode == disk->inode || (disk->lock_inode != 0 && lock_inode(disk) == disk->lock_inode));
+}
+
 enum errc disk_check_identity(struct node_disk *disk, struct error *e)
 {
     struct superblock found;
     enum errc rc = superblock_read(disk->env, disk->path, &disk->cluster, &found, e);
-    bool other = rc == ERRC_OK && (!disk_id_equal(found.disk, disk->id) || found.device != disk->device ||
-                                   found.inode != disk->inode);
+    bool other = rc == ERRC_OK && (!disk_id_equal(found.disk, disk->id) || !is_same_folder(disk, &found));
     if (is_gone(rc) || other) {
         atomic_store(&disk->gone, true);
     }
@@ -286,6 +301,7 @@ static enum errc disk_adopt_identity(struct node_disk *disk, struct error *e)
     }
     disk->device = found.device;
     disk->inode = found.inode;
+    disk->lock_inode = lock_inode(disk);
     return ERRC_OK;
 }
 

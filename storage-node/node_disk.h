@@ -235,6 +235,7 @@ struct node_disk {
     _Atomic uint64_t flushed_segment;  /* the same at its last flush: no start replays a lower number */
     uint64_t log_found, opened_ms;     /* node_log_view; constant once in service */
     uint64_t device, inode;            /* of the superblock at the start; constant */
+    uint64_t lock_inode;               /* of DIR/lock at the start; 0: there is none; constant */
     bool direct;                       /* O_DIRECT works here; constant */
     bool preallocates;                 /* a new segment takes all its space at once; constant */
     bool pins_extents;                 /* see env_space; constant */

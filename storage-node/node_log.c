@@ -184,7 +184,10 @@ enum errc log_index_commit(struct node_disk *disk, struct error *e)
     disk->kv->vt->batch_clear(log->batch);
     touched_release(disk->segments);
     /* No room either is a fault: the frame is durable and counted, and a later batch would step over what this one
-     * lost. Out of service, the next start replays the frame. */
+     * lost. Out of service, the next start replays the frame. It begins by itself, because a ballast may have made room. */
+    if (rc == ERRC_NO_SPACE) {
+        atomic_store(&disk->gone, true);
+    }
     rc = rc == ERRC_NO_SPACE ? ERRC_IO : rc;
     if (rc == ERRC_OK) {
         atomic_store(&disk->log_written, log->position.seq);

@@ -213,6 +213,16 @@ static enum errc file_adopt(struct node_disk *disk, struct segment *segment, str
     return ERRC_OK;
 }
 
+/* FUSE and exFAT may renumber a file that nobody has open. The salt in its header is random. */
+static bool is_renumbered(struct node_disk *disk, struct segment *segment, struct env_file *file, const char *path)
+{
+    struct segment_header header = { .kind = 0 };
+    struct error ignored = ERROR_INIT;
+    return disk->lock_inode != 0 && atomic_load(&segment->file) == NULL && disk_check_identity(disk, &ignored) == ERRC_OK &&
+           header_read(disk, file, path, &header, &ignored) == ERRC_OK && header.number == segment->number &&
+           header.salt == atomic_load(&segment->salt);
+}
+
 /* The header identifies a file at its first use, and the inode from then on. */
 static enum errc file_check(struct node_disk *disk, struct segment *segment, struct env_file *file, const char *path, struct error *e)
 {
@@ -224,6 +234,9 @@ static enum errc file_check(struct node_disk *disk, struct segment *segment, str
     if (!atomic_load(&segment->checked)) {
         rc = disk_check_identity(disk, e); /* a copy of the disk that was mounted over it has the same headers */
         return rc == ERRC_OK ? file_adopt(disk, segment, file, &stat, path, e) : rc;
+    }
+    if (stat.device == segment->device && stat.inode != segment->inode && is_renumbered(disk, segment, file, path)) {
+        atomic_store(&segment->inode, stat.inode);
     }
     if (stat.device != segment->device || stat.inode != segment->inode) {
         return error_set(e, ERRC_IO, "%s was replaced by another file", path); /* of a disk that was mounted over this one */

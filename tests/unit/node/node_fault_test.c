@@ -361,6 +361,51 @@ static void a_disk_that_others_fill_says_so(void **state)
     node_fixture_done(&f);
 }
 
+/* RocksDB, except that one write can be made to find no space. */
+static struct {
+    struct kv_vt vt;
+    _Atomic(const struct kv_vt *) real;
+    atomic_bool refuses;
+} tight_index;
+
+static enum errc tight_write(struct kv *kv, struct kv_batch *batch, struct error *e)
+{
+    if (atomic_exchange(&tight_index.refuses, false)) {
+        return error_set(e, ERRC_NO_SPACE, "Disk quota exceeded");
+    }
+    return atomic_load(&tight_index.real)->write(kv, batch, e);
+}
+
+static enum errc tight_open(struct kv_factory *factory, const char *path, const struct kv_options *options, struct kv **ret_kv,
+                            struct error *e)
+{
+    const enum errc rc = kv_factory_rocksdb()->open(factory, path, options, ret_kv, e);
+    if (rc == ERRC_OK) {
+        atomic_store(&tight_index.real, (*ret_kv)->vt);
+        tight_index.vt = *(*ret_kv)->vt;
+        tight_index.vt.write = tight_write;
+        (*ret_kv)->vt = &tight_index.vt;
+    }
+    return rc;
+}
+
+static void an_index_without_space_is_opened_again(void **state)
+{
+    (void)state;
+    struct kv_factory factory = { .open = tight_open, .destroy = kv_factory_rocksdb()->destroy };
+    struct node_fixture f;
+    node_fixture_init(&f, "/dev/shm", env_real());
+    f.kv_factory = &factory;
+    assert_int_equal(node_fixture_start(&f), DISK_ONLINE);
+    assert_int_equal(put(&f, 1), ERRC_OK);
+    atomic_store(&tight_index.refuses, true);
+    assert_int_equal(put(&f, 2), ERRC_IO);
+    WAIT_UNTIL(node_disk_state(f.client.node, f.client.disk) == DISK_ONLINE);
+    struct test_shard first = shard_of(1);
+    assert_int_equal(node_client_read(&f.client, &first), ERRC_OK);
+    node_fixture_done(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -376,6 +421,7 @@ int main(void)
         cmocka_unit_test(a_process_without_descriptors_fences_nothing),
         cmocka_unit_test(a_full_disk_reads_and_frees),
         cmocka_unit_test(a_disk_that_others_fill_says_so),
+        cmocka_unit_test(an_index_without_space_is_opened_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
