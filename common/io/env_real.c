@@ -5,6 +5,7 @@
 #include "common/base/buffer.h"
 #include "common/base/env.h"
 #include "common/base/mem.h"
+#include "common/io/dir_limit.h"
 #include "common/io/executor_threads.h"
 
 #include <dirent.h>
@@ -25,7 +26,23 @@
 struct env_file {
     int fd;
     bool is_direct;
+    char *path;
 };
+
+/* Whether a call that has failed with this errno should be repeated. */
+static bool may_repeat(int failure, const char *path, bool *has_asked_for_room)
+{
+    if (failure == EINTR) {
+        return true;
+    }
+    if ((failure != ENOSPC && failure != EDQUOT) || *has_asked_for_room) {
+        return false;
+    }
+    *has_asked_for_room = true;
+    const bool has_room = dir_limit_refused(path);
+    errno = failure;
+    return has_room;
+}
 
 static uint64_t real_now_ns(struct env *env)
 {
@@ -67,14 +84,15 @@ static enum errc real_open(struct env *env, const char *path, unsigned flags, st
     mode |= (flags & ENV_OPEN_DIRECT) != 0 ? O_DIRECT : 0;
     mode |= (flags & ENV_OPEN_TRUNCATE) != 0 ? O_TRUNC : 0;
     int fd;
+    bool has_asked = false;
     do {
         fd = open(path, mode | O_CLOEXEC | O_NOCTTY, 0600);
-    } while (fd < 0 && errno == EINTR);
+    } while (fd < 0 && may_repeat(errno, path, &has_asked));
     if (fd < 0) {
         return error_set_sys(e, errno, "cannot open '%s'", path);
     }
     struct env_file *file = mem_alloc(sizeof(*file));
-    *file = (struct env_file){ fd, (flags & ENV_OPEN_DIRECT) != 0 };
+    *file = (struct env_file){ fd, (flags & ENV_OPEN_DIRECT) != 0, mem_strdup(path) };
     *ret_file = file;
     return ERRC_OK;
 }
@@ -83,6 +101,7 @@ static void real_close(struct env *env, struct env_file *file)
 {
     (void)env;
     (void)close(file->fd); /* what must be durable was synced before */
+    mem_free(file->path);
     mem_free(file);
 }
 
@@ -170,9 +189,10 @@ static enum errc real_pwritev_batch(struct env_file *file, struct iovec *parts, 
                                     struct error *e)
 {
     unsigned index = parts_skip(parts, count, 0); /* empty parts in front */
+    bool has_asked = false;
     while (index < count) {
         ssize_t n = pwritev(file->fd, parts + index, (int)(count - index), (off_t)*offset);
-        if (n < 0 && errno == EINTR) {
+        if (n < 0 && may_repeat(errno, file->path, &has_asked)) {
             continue;
         }
         if (n < 0) {
@@ -211,7 +231,11 @@ static enum errc real_fdatasync(struct env *env, struct env_file *file, struct e
 {
     (void)env;
     /* Not repeated after a failure: the kernel may have dropped the pages. EINTR can't happen on files. */
-    return fdatasync(file->fd) == 0 ? ERRC_OK : error_set_sys(e, errno, "cannot sync a file");
+    const int failed = fdatasync(file->fd) == 0 ? 0 : errno;
+    if (failed == ENOSPC || failed == EDQUOT) {
+        (void)dir_limit_refused(file->path); /* NFS reports its quota only now */
+    }
+    return failed == 0 ? ERRC_OK : error_set_sys(e, failed, "cannot sync a file");
 }
 
 static enum errc real_fsync_dir(struct env *env, const char *path, struct error *e)
@@ -230,9 +254,10 @@ static enum errc fallocate_mode(struct env_file *file, int mode, uint64_t offset
                                 struct error *e)
 {
     int failed;
+    bool has_asked = false;
     do {
         failed = fallocate(file->fd, mode, (off_t)offset, (off_t)len) == 0 ? 0 : errno;
-    } while (failed == EINTR);
+    } while (may_repeat(failed, file->path, &has_asked));
     if (failed == EOPNOTSUPP || failed == ENOSYS) {
         return error_set(e, ERRC_UNSUPPORTED, "the file system cannot %s", what);
     }
@@ -309,6 +334,7 @@ static enum errc real_space(struct env *env, const char *path, struct env_space 
         .free_bytes = (uint64_t)st.f_bavail * (uint64_t)st.f_frsize,
         .pins_extents = (uint32_t)st.f_type == BTRFS_SUPER_MAGIC,
     };
+    dir_limit_apply(path, ret);
     return ERRC_OK;
 }
 
@@ -349,7 +375,12 @@ static enum errc real_unlink(struct env *env, const char *path, struct error *e)
 static enum errc real_mkdir(struct env *env, const char *path, struct error *e)
 {
     (void)env;
-    return mkdir(path, 0700) == 0 ? ERRC_OK : error_set_sys(e, errno, "cannot create folder '%s'", path);
+    int failed;
+    bool has_asked = false;
+    do {
+        failed = mkdir(path, 0700) == 0 ? 0 : errno;
+    } while (may_repeat(failed, path, &has_asked));
+    return failed == 0 ? ERRC_OK : error_set_sys(e, failed, "cannot create folder '%s'", path);
 }
 
 static enum errc real_rmdir(struct env *env, const char *path, struct error *e)
@@ -388,6 +419,9 @@ static enum errc real_lock(struct env *env, struct env_file *file, struct error 
     } while (failed == EINTR);
     if (failed == EWOULDBLOCK) {
         return error_set(e, ERRC_CONFLICT, "another process holds the lock");
+    }
+    if (failed == ENOLCK || failed == ENOSYS || failed == EOPNOTSUPP) {
+        return error_set(e, ERRC_IO, "the file system has no locks, which Cairn needs: mount it with locks, or use a local one");
     }
     return failed == 0 ? ERRC_OK : error_set_sys(e, failed, "cannot lock a file");
 }

@@ -7,6 +7,7 @@
  * spans two. flush_cf on one of several families would break that (a batch over two families could be cut),
  * so owners keep all state in this one family, with a table prefix in their keys.
  */
+#include "common/io/dir_limit.h"
 #include "common/io/kv_rocksdb_parts.h"
 
 #include "common/base/assert.h"
@@ -68,7 +69,7 @@ static enum errc rocks_code(const char *text)
     if (text_starts(text, "Result incomplete")) {
         return ERRC_WOULD_BLOCK;
     }
-    if (strstr(text, "No space left") != NULL || strstr(text, "Out of Space") != NULL) {
+    if (strstr(text, "No space left") != NULL || strstr(text, "Out of Space") != NULL || strstr(text, "quota exceeded") != NULL) {
         return ERRC_NO_SPACE;
     }
     if (text_starts(text, "Invalid argument") && strstr(text, "does not exist") != NULL) {
@@ -86,6 +87,10 @@ enum errc rocks_check(char *text, struct error *e, const char *what)
         return ERRC_OK;
     }
     enum errc code = rocks_code(text);
+    const char *path = strchr(text, '/'); /* RocksDB names the file, and writes it without the env */
+    if (code == ERRC_NO_SPACE && path != NULL) {
+        (void)dir_limit_refused(path);
+    }
     if (code != ERRC_WOULD_BLOCK) {
         (void)error_set(e, code, "%s: %s", what, text);
     }

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "gateway/s3/s3_known_names.h"
 #include "server/config/default_things.h"
+#include "server/config/dir_limit_option.h"
 #include "server/config/machine_list.h"
 #include "server/config/machine_options.h"
 #include "server/config/medium_option.h"
@@ -270,7 +271,7 @@ static enum errc options_check(const struct server_options *options, struct erro
     if (joins && (options->token != NULL || options->token_file != NULL) && options->join_count == 0) {
         return error_set(e, ERRC_INVALID, "a token requires --join with the address of a voter");
     }
-    return medium_option_check(options, e);
+    return medium_option_check(options, e) == ERRC_OK ? dir_limit_option_check(options, e) : ERRC_INVALID;
 }
 
 /* Before MinIO's settings are added, whose mistakes only cause warnings. */
@@ -305,6 +306,7 @@ static enum errc options_read(int argc, char **argv, struct server_options *opti
     }
     rc = rc == ERRC_OK ? line_apply(argc, argv, options, e) : rc;
     if (rc == ERRC_OK) {
+        dir_limit_option_inherit(options);
         rc = urls_check(options, e);
     }
     rc = rc == ERRC_OK ? minio_options_apply(options, e) : rc;

@@ -145,6 +145,8 @@ struct server_options {
     unsigned dir_count;
     const char *media[SERVER_DIRS_MAX]; /* each MEDIUM or MEDIUM:DIR */
     unsigned media_count;
+    const char *dir_limits[SERVER_DIRS_MAX]; /* each SIZE or SIZE:DIR */
+    unsigned dir_limit_count;
     struct minio_options minio;
     bool given[OPTION_ROWS_MAX];     /* the rows that the command line, the file or a variable has */
     const char *config;              /* NULL: none */

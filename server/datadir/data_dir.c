@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/datadir/dir_fitness.h"
 #include "server/datadir/folder_make.h"
 #include "server/datadir/history_file.h"
 #include "server/datadir/lock_file.h"
@@ -58,6 +59,9 @@ static enum errc dir_lock(struct env *env, struct data_dir *dir, struct error *e
     mem_free(path);
     enum errc rc = lock_file_take(env, dir->path, "another server", &dir->lock, e);
     dir->lock_made = rc == ERRC_OK && !there;
+    if (rc == ERRC_OK) {
+        dir_fitness_check(env, dir->path, dir->lock);
+    }
     return rc;
 }
 

@@ -1,26 +1,21 @@
 #include "server/datadir/dir_usage.h"
 
-#include "common/base/hex.h"
 #include "common/base/mem.h"
+#include "common/io/dir_limit.h"
+#include "common/io/tree_bytes.h"
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <linux/btrfs.h>
-#include <linux/magic.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
 #define SEGMENT_FILES_MAX 2048
-#define DEPTH_MAX         6
 #define PATIENCE_S        3
-#define STAT_BLOCK_BYTES  512
 #define MEASUREMENTS_MAX  8
 
 static atomic_uint measurement_count; /* of the process, because a hung thread can outlive its server */
@@ -43,28 +38,6 @@ static DIR *folder_open(int parent, const char *name)
     return folder;
 }
 
-/* Checkpoints are hard links to the database's files, so each link counts for its share. */
-static json_int_t tree_bytes(int parent, const char *name, dev_t device, unsigned depth) /* NOLINT(misc-no-recursion) */
-{
-    struct stat file;
-    if (fstatat(parent, name, &file, AT_SYMLINK_NOFOLLOW) != 0 || file.st_nlink == 0) {
-        return 0;
-    }
-    json_int_t bytes = (json_int_t)file.st_blocks * STAT_BLOCK_BYTES;
-    if (!S_ISDIR(file.st_mode)) {
-        return bytes / (json_int_t)file.st_nlink;
-    }
-    DIR *folder = depth < DEPTH_MAX && file.st_dev == device ? folder_open(parent, name) : NULL;
-    if (folder == NULL) {
-        return 0;
-    }
-    for (const struct dirent *entry = readdir(folder); entry != NULL; entry = readdir(folder)) {
-        bytes += entry->d_name[0] != '.' ? tree_bytes(dirfd(folder), entry->d_name, device, depth + 1) : 0;
-    }
-    (void)closedir(folder);
-    return bytes;
-}
-
 static bool has_few_segments(int dir)
 {
     DIR *folder = folder_open(dir, "segments");
@@ -79,11 +52,10 @@ static bool has_few_segments(int dir)
     return count <= SEGMENT_FILES_MAX;
 }
 
-/* Containers on a host share its boot id. Subvolumes of btrfs have devices of their own, and a project quota has its own size. */
-static json_t *filesystem_name(int dir, dev_t device, const struct statfs *filesystem)
+/* Containers on a host share its boot id. */
+static void names_add(const struct dir_pool *pool, json_t *figures)
 {
-    char host[HOST_NAME_MAX + 1] = "", volume[2 * BTRFS_FSID_SIZE + 1] = "";
-    struct btrfs_ioctl_fs_info_args btrfs = { 0 };
+    char host[HOST_NAME_MAX + 1] = "";
     FILE *boot_id = fopen("/proc/sys/kernel/random/boot_id", "re");
     if (boot_id == NULL || fgets(host, sizeof(host), boot_id) == NULL) {
         (void)gethostname(host, sizeof(host) - 1);
@@ -91,42 +63,47 @@ static json_t *filesystem_name(int dir, dev_t device, const struct statfs *files
     if (boot_id != NULL) {
         (void)fclose(boot_id);
     }
-    if (filesystem->f_type == BTRFS_SUPER_MAGIC && ioctl(dir, BTRFS_IOC_FS_INFO, &btrfs) == 0) {
-        hex_encode(btrfs.fsid, BTRFS_FSID_SIZE, volume);
-    } else {
-        (void)snprintf(volume, sizeof(volume), "%llx", (unsigned long long)device);
-    }
-    return json_sprintf("%.*s/%s/%llu", (int)strcspn(host, "\n"), host, volume, (unsigned long long)filesystem->f_blocks);
+    host[strcspn(host, "\n")] = '\0';
+    (void)json_object_set_new(figures, "filesystem", json_sprintf("%s/%s", host, pool->space));
+    (void)json_object_set_new(figures, "device", json_sprintf("%s/%s", host, pool->device));
+    (void)json_object_set_new(figures, "volume", json_sprintf("%s/%llx", host, (unsigned long long)pool->volume));
 }
 
 /* NULL after an error. */
-static json_t *figures_read(int dir)
+static json_t *figures_read(int dir, const char *path)
 {
     /* The folder "voter" is left out, because a voter measures its own directory. */
     static const char *const databases[] = { "index", "metadata", "metadata-moved", "voter.removed", "voter.forked", "key-copies" };
-    struct stat root;
     struct statfs filesystem;
-    if (fstat(dir, &root) != 0 || fstatfs(dir, &filesystem) != 0) {
+    struct env_space space;
+    struct dir_limit_view view = { .kind = DIR_LIMIT_NONE };
+    if (fstatfs(dir, &filesystem) != 0 || env_real()->vt->space(env_real(), path, &space, NULL) != ERRC_OK ||
+        (!dir_limit_view(path, &view) && !dir_pool_find(path, &view.pool))) {
         return NULL;
     }
-    json_int_t database_bytes = 0;
+    uint64_t database_bytes = 0;
     for (size_t i = 0; i < sizeof(databases) / sizeof(databases[0]); i++) {
-        database_bytes += tree_bytes(dir, databases[i], root.st_dev, 0);
+        database_bytes += tree_bytes(dir, databases[i]);
     }
-    const json_int_t block_bytes = filesystem.f_frsize;
-    return json_pack("{s:o,s:I,s:I,s:I,s:I,s:o*}", "filesystem", filesystem_name(dir, root.st_dev, &filesystem), "size_bytes",
-                     (json_int_t)filesystem.f_blocks * block_bytes, "unused_bytes", (json_int_t)filesystem.f_bfree * block_bytes,
-                     "available_bytes", (json_int_t)filesystem.f_bavail * block_bytes, "database_bytes", database_bytes, "segment_bytes",
-                     has_few_segments(dir) ? json_integer(tree_bytes(dir, "segments", root.st_dev, 0)) : NULL);
+    const uint64_t block_bytes = (uint64_t)filesystem.f_frsize;
+    const bool is_whole = space.total_bytes == filesystem.f_blocks * block_bytes;
+    const uint64_t unused_bytes = space.free_bytes + (is_whole ? (filesystem.f_bfree - filesystem.f_bavail) * block_bytes : 0);
+    json_t *figures = json_pack(
+        "{s:I,s:I,s:I,s:I,s:o*,s:s*}", "size_bytes", (json_int_t)space.total_bytes, "unused_bytes", (json_int_t)unused_bytes,
+        "available_bytes", (json_int_t)space.free_bytes, "database_bytes", (json_int_t)database_bytes, "segment_bytes",
+        has_few_segments(dir) ? json_integer((json_int_t)tree_bytes(dir, "segments")) : NULL, "limit", dir_limit_kind_name(view.kind));
+    names_add(&view.pool, figures);
+    return figures;
 }
 
 static void dir_measure(struct measurement *measurement, json_t *dir)
 {
-    const int fd = open(json_string_value(json_object_get(dir, "path")), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const char *path = json_string_value(json_object_get(dir, "path"));
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
         return;
     }
-    const bool is_measured = json_object_update_new(dir, figures_read(fd)) == 0;
+    const bool is_measured = json_object_update_new(dir, figures_read(fd, path)) == 0;
     (void)close(fd);
     if (is_measured) {
         (void)pthread_mutex_lock(&measurement->lock);

@@ -8,7 +8,8 @@
 
 /*
  * `dirs` is an array of objects with a "path". Returns copies of those that could be measured within a few seconds, with the members
- * "filesystem" (equal for directories that share their space), "size_bytes", "unused_bytes", "available_bytes" and "database_bytes".
+ * "filesystem", "device" and "volume" (common/io/dir_pool.h), "size_bytes", "unused_bytes", "available_bytes" and "database_bytes".
+ * "limit" is added if one leaves less room than the file system (common/io/dir_limit.h).
  * "segment_bytes" is added unless there are too many segment files to examine.
  * Returns NULL with UNAVAILABLE if too many earlier measurements hang, or if no thread can be started.
  */

@@ -3,6 +3,8 @@
 #include "common/base/mem.h"
 #include "features/service/cluster_duty.h"
 #include "gateway/s3/metric_text.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/disks/disk_filesystems.h"
 #include "server/server.h"
 
 #include <sys/param.h>
@@ -33,6 +35,12 @@ static struct findings findings_make(struct server *server)
     const enum errc rc = strength_count_all(server, &found.census.strength, NULL);
     if ((rc != ERRC_OK && rc != ERRC_NOT_FOUND) || meta_call_map(&server->context, &map, NULL) != ERRC_OK) {
         return found;
+    }
+    if (server->cluster != NULL) {
+        struct disk_reports reports;
+        cluster_disk_reports(server, &reports);
+        disk_filesystems_learn(server, &map.op.cluster, &reports);
+        disk_reports_free(&reports);
     }
     found.census.age = rc == ERRC_OK ? CENSUS_CURRENT : CENSUS_MISSING;
     found.has_report = safety_report_make(server, &map.op.cluster, &found.census, &found.report, NULL) == ERRC_OK;

@@ -5,6 +5,7 @@
 #include "features/service/default_scheme.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/space/capacity.h"
 #include "server/cluster/gateway_readiness.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_node.h"
@@ -28,7 +29,6 @@ static void single(struct enc *text, const char *name, const char *help, uint64_
 struct disks {
     unsigned count, online;
     unsigned nodes, nodes_online; /* processes that have them: all disks of one that is away are */
-    uint64_t total_bytes, free_bytes;
 };
 
 static struct disks disks_count(struct server *server)
@@ -45,8 +45,6 @@ static struct disks disks_count(struct server *server)
                 (void)id_table_put(&nodes_online, disks[i].node.bytes, ID_BYTES);
                 sum.online++;
             }
-            sum.total_bytes += disks[i].total_bytes;
-            sum.free_bytes += disks[i].free_bytes;
         }
     }
     sum.nodes = nodes.count;
@@ -61,19 +59,19 @@ static void disks_write(struct server *server, struct enc *text)
 {
     struct disks disks = disks_count(server);
     const struct scheme scheme = default_scheme_last_seen(&server->context);
-    unsigned k = scheme.k, shards = k + scheme.m;
+    const struct capacity capacity = capacity_as_seen(server, (struct layout_class){ .k = scheme.k, .m = scheme.m });
     single(text, "minio_cluster_nodes_online_total", "Processes with disks in service.", disks.nodes_online);
     single(text, "minio_cluster_nodes_offline_total", "Processes with disks, of which none is in service.",
            disks.nodes - disks.nodes_online);
     single(text, "minio_cluster_drive_total", "Disks.", disks.count);
     single(text, "minio_cluster_drive_online_total", "Disks in service.", disks.online);
     single(text, "minio_cluster_drive_offline_total", "Disks out of service.", disks.count - disks.online);
-    single(text, "minio_cluster_capacity_raw_total_bytes", "Size of the disks.", disks.total_bytes);
-    single(text, "minio_cluster_capacity_raw_free_bytes", "Free space on the disks.", disks.free_bytes);
-    if (shards > 0) {
+    single(text, "minio_cluster_capacity_raw_total_bytes", "Size of the disks.", capacity.size_bytes + capacity.offline_bytes);
+    single(text, "minio_cluster_capacity_raw_free_bytes", "Free space on the disks.", capacity.unused_bytes);
+    if (scheme.k > 0) {
         single(text, "minio_cluster_capacity_usable_total_bytes", "Usable capacity with the erasure scheme of new buckets.",
-               disks.total_bytes / shards * k);
-        single(text, "minio_cluster_capacity_usable_free_bytes", "Usable free capacity.", disks.free_bytes / shards * k);
+               capacity.usable_bytes);
+        single(text, "minio_cluster_capacity_usable_free_bytes", "Usable free capacity.", capacity.room_bytes);
     }
 }
 

@@ -111,8 +111,9 @@ static void headline_print(const struct server *server)
     (void)printf("Cairn %s serves S3 on %s\n", CAIRN_VERSION, listening_url(server, server->options.s3_listen, server->s3.front).text);
     (void)printf("  %s, and new buckets use %u+%u%s\n", COUNT_OF(server->dirs.count, "disk"), server->context.class_k,
                  server->context.class_m, server->context.class_m > 0 ? "." : ": NO REDUNDANCY");
-    if (server->first_start && server_dirs_share_file_system(server)) {
-        (void)printf("  They are all on one file system: fine for a trial, but they fail together.\n");
+    const char *place = server->first_start ? server_dirs_common_place(server) : NULL;
+    if (place != NULL) {
+        (void)printf("  They are all on one %s: fine for a trial, but they fail together.\n", place);
     }
     if (server->context.class_m == 0) {
         (void)printf("WARNING: %u+0 stores no parity, so a lost or damaged disk loses data. Use several directories, with parity.\n",

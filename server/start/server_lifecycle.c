@@ -44,6 +44,7 @@
 #include "server/cluster/survey_desk.h"
 #include "server/compat_mode.h"
 #include "server/config/minio_restrictions.h"
+#include "server/datadir/dir_limits.h"
 #include "server/datadir/dir_proof.h"
 #include "server/datadir/first_start.h"
 #include "server/fsck/disk_logs.h"
@@ -514,6 +515,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
     server->env = env_real();
     context_init(server, options);
     server->options = *options;
+    dir_limits_begin(options);
     server->keeper = key_keeper_create(server);
     server->context.root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
     (void)pthread_mutex_init(&server->dirs_lock, NULL);

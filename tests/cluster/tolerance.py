@@ -134,8 +134,8 @@ def narrow_stripes_are_not_degraded(world):
         cluster.await_put("key")
         cluster.run("status", "--wait", "120s", "--spread")
         status = cluster.status()
-        equal((advice(status, "notices"), figures(status, "machines")), (["disks_full", "stripes_narrow", "no_machine_tolerance"], (1, 0)),
-              "the status")
+        equal((advice(status, "notices"), figures(status, "machines")),
+              (["disks_full", "stripes_narrow", "shared_device", "no_machine_tolerance"], (1, 0)), "the status")
         durability = cluster.cli("durability", "--json")
         equal((durability["state"], durability["narrow_stripes"]), ("ok", status["narrow_stripes"]), "the durability")
         equal(cluster.cli("repair", "status", "--json")["queued_extents"], 0, "extents to repair")

@@ -15,7 +15,6 @@
 #include "server/admin/security/admin_kms.h"
 #include "server/admin/security/admin_master_key.h"
 #include "server/admin/space/capacity.h"
-#include "server/admin/space/disk_filesystems.h"
 #include "server/admin/space/disk_survey.h"
 #include "server/admin/space/space_report.h"
 #include "server/cluster/class_codes.h"
@@ -23,6 +22,7 @@
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/disks/cluster_stand_in.h"
+#include "server/cluster/disks/disk_filesystems.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/cluster/roles/server_node.h"
@@ -51,15 +51,14 @@ static const struct node_disk_status_entry *entry_of(struct server *server, cons
     return away ? NULL : disk_reports_find(reply, id);
 }
 
-/* A single server's is the device's number. */
 static json_t *filesystem_json(struct server *server, struct disk_id disk)
 {
-    uint8_t id[ID_BYTES];
+    struct disk_filesystem found;
     unsigned long long number;
-    if (!disk_filesystems_find(server, disk, id)) {
+    if (!disk_filesystems_find(server, disk, &found)) {
         return json_null();
     }
-    memcpy(&number, id, sizeof(number));
+    memcpy(&number, found.space, sizeof(number));
     return json_sprintf("%llx", number);
 }
 
@@ -257,16 +256,19 @@ static void status_fill(struct server *server, const struct meta_status *status,
     (void)json_object_set_new(json, "mirrors", server_mirrors_json(server));
 }
 
-/* The largest part that can be freed. It is measured only while a disk is full. */
-static json_t *space_advice_json(struct server *server, const json_t *status)
+/* The largest part that can be freed, and the limits. They are measured only while a disk is full. */
+static void space_advice_add(struct server *server, json_t *status)
 {
     const json_t *media = json_object_get(status, "media");
     const char *refusal = json_string_value(json_object_get(status, "writes_refused"));
-    bool is_full = refusal != NULL && strstr(refusal, "the disks are full") != NULL;
+    bool is_full = refusal != NULL && strstr(refusal, " are full") != NULL;
     for (size_t i = 0; i < json_array_size(media); i++) {
         is_full |= json_integer_value(json_object_get(json_array_get(media, i), "disks_full")) > 0;
     }
-    return is_full ? space_report_advice(server) : json_null();
+    (void)json_object_set_new(status, "space_advice", json_null());
+    if (is_full) {
+        space_report_advise(server, status);
+    }
 }
 
 static unsigned status_report(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -309,7 +311,7 @@ static unsigned status_report(const struct admin_query *query, json_t **ret_json
         enum compat_mode compat = COMPAT_AWS;
         rc = compat_mode_read(server, &compat, e);
         (void)json_object_set_new(json, "compat", json_string(compat_mode_name(compat)));
-        (void)json_object_set_new(json, "space_advice", space_advice_json(server, json));
+        space_advice_add(server, json);
     }
     status_advice_add(json);
     return rc == ERRC_OK ? 200 : 503;

@@ -92,6 +92,13 @@ static void disk_add(const struct view_sources *sources, const struct meta_disk 
     (void)json_array_append_new(json_object_get(machine, "disks"), json);
 }
 
+static void space_add(const struct view_sources *sources, const struct meta_node *node, json_t *machine)
+{
+    const struct capacity capacity = capacity_of_node(sources->server, sources->map, &sources->reports, node->id);
+    json_number_set(machine, "size_bytes", (uint64_t)member_number(machine, "size_bytes") + capacity.size_bytes + capacity.offline_bytes);
+    json_number_set(machine, "free_bytes", (uint64_t)member_number(machine, "free_bytes") + capacity.free_bytes);
+}
+
 static const char *machine_state(const json_t *machine)
 {
     const json_t *storage = machine_process(machine, "storage-node");
@@ -163,6 +170,8 @@ static enum errc machines_add(const struct view_sources *sources, json_t *view, 
             (void)json_array_append_new(json_object_get(view, "removed"), json_string(id));
         } else if (process_add(sources, node, machine_get(by_name, node->name), e) != ERRC_OK) {
             return e->code;
+        } else {
+            space_add(sources, node, machine_get(by_name, node->name));
         }
     }
     for (uint32_t i = 0; i < map->disk_count; i++) {
@@ -194,10 +203,10 @@ json_t *machine_view_make(struct server *server, const struct meta_cluster_reply
     }
     voter_status(server->voter, &sources.voter);
     cluster_disk_reports(server, &sources.reports);
-    const enum errc rc = machines_add(&sources, view, e);
-    json_auto_t *capacity = rc == ERRC_OK ? capacity_json(server, map, &sources.reports, e) : NULL;
+    json_auto_t *capacity = capacity_json(server, map, &sources.reports, e);
+    const bool is_complete = capacity != NULL && machines_add(&sources, view, e) == ERRC_OK;
     disk_reports_free(&sources.reports);
-    if (capacity == NULL) {
+    if (!is_complete) {
         return NULL;
     }
     json_auto_t *layout = machine_layout(view);

@@ -4,6 +4,8 @@
 #include "common/base/mem.h"
 #include "server/admin/cluster/status_advice_parts.h"
 
+#include <string.h>
+
 #define NAMES_SHOWN 10
 
 static void weak_buckets_advise(const struct advice *advice, long long count)
@@ -47,13 +49,44 @@ void status_advice_parity(const struct advice *advice)
     }
 }
 
+static const char *limit_text(const char *kind)
+{
+    if (strcmp(kind, "option") == 0) {
+        return "the cap of --dir-limit. Delete objects, or restart with a larger cap.";
+    }
+    if (strcmp(kind, "quota") == 0) {
+        return "the quota of its btrfs subvolume. Delete objects, or raise it with 'btrfs qgroup limit'.";
+    }
+    return "a quota or another limit that df does not show. Delete objects, or raise it and then delete the file 'limit' there.";
+}
+
+static void limits_advise(const struct advice *advice, json_t *list)
+{
+    const json_t *limits = json_object_get(advice->status, "space_limits"), *first = json_array_get(limits, 0);
+    if (first == NULL) {
+        return;
+    }
+    struct enc place = ENC_INIT;
+    if (advice->is_cluster && text_of(first, "node")[0] != '\0') {
+        enc_format(&place, "%s:", text_of(first, "node"));
+    }
+    enc_format(&place, "%s", text_of(first, "path")[0] != '\0' ? text_of(first, "path") : "A voter's directory");
+    if (json_array_size(limits) > 1) {
+        enc_format(&place, " (and %zu more)", json_array_size(limits) - 1);
+    }
+    advise(list, "space_limit", "cairn space", "%.*s has reached %s", (int)place.len, (const char *)place.data,
+           limit_text(text_of(first, "kind")));
+    enc_free(&place);
+}
+
 void status_advice_space(const struct advice *advice)
 {
+    const bool refuses_writes = text_of(advice->status, "writes_refused")[0] != '\0';
+    limits_advise(advice, refuses_writes ? advice->problems : advice->notices);
     const json_t *largest = json_object_get(advice->status, "space_advice");
     if (!json_is_object(largest)) {
         return;
     }
-    const bool refuses_writes = text_of(advice->status, "writes_refused")[0] != '\0';
     advise(refuses_writes ? advice->problems : advice->notices, "disks_full", "cairn space", "%s are full. %s",
            refuses_writes ? "The disks" : "Some disks", text_of(largest, "text"));
 }

@@ -178,11 +178,23 @@ static void disks_advise(const struct advice *advice)
            stake_of(advice, "disks"));
 }
 
+/* Returns whether disks share a device. */
+static bool devices_advise(const struct advice *advice)
+{
+    const long long count = number_of(basis_of(advice), "disks_per_device");
+    if (count > 1) {
+        advise(advice->notices, "shared_device", "cairn disk list",
+               "%lld disks are on one device or pool, so they fail together and count as one. Give Cairn one directory on each.", count);
+    }
+    return count > 1;
+}
+
 static void server_advise(const struct advice *advice)
 {
     const bool tolerates_disk = !is_zero(advice, "service", "disks");
     const bool has_weak_scheme = exemptions_advise(advice, tolerates_disk ? EXEMPT : NO_DISK);
-    if (!tolerates_disk && !has_weak_scheme && !outage_advise(advice, NO_DISK, "disks")) {
+    const bool shares_device = devices_advise(advice);
+    if (!tolerates_disk && !has_weak_scheme && !shares_device && !outage_advise(advice, NO_DISK, "disks")) {
         disks_advise(advice);
     }
     advise(advice->notices, NO_MACHINE, "cairn server --help",
@@ -192,6 +204,7 @@ static void server_advise(const struct advice *advice)
 void status_advice_tolerance(const struct advice *advice)
 {
     if (advice->is_cluster) {
+        (void)devices_advise(advice);
         cluster_advise(advice);
     } else {
         server_advise(advice);

@@ -57,6 +57,7 @@ static json_t *basis_json(const struct safety_report *report, const struct strip
     (void)json_object_set_new(json, "whole_quorum", tolerance_json(report->metadata.whole_quorum));
     (void)json_object_set_new(json, "key_shares", tolerance_json(report->metadata.key_shares));
     json_number_set(json, "nodes_per_host", report->nodes_per_host);
+    json_number_set(json, "disks_per_device", report->disks_per_device);
     (void)json_object_set_new(json, "has_zones", json_boolean(has_several_zones(map)));
     return json;
 }

@@ -2,64 +2,29 @@
 #include "common/base/mem.h"
 #include "features/service/json_set.h"
 #include "gateway/events/account_use.h"
-#include "gateway/request/disk_room.h"
 #include "gateway/s3/s3_name.h"
 #include "server/admin/buckets/quota_rows.h"
 #include "server/admin/live/survey.h"
 #include "server/admin/migration/bucket_plan.h"
 #include "server/admin/migration/source_errand.h"
+#include "server/admin/space/capacity.h"
+#include "server/admin/space/disk_survey.h"
 #include "server/cluster/class_codes.h"
 #include "server/server.h"
 
-static bool is_writable(const json_t *disk)
-{
-    return strcmp(json_string_value(json_object_get(disk, "state")), "online") == 0 &&
-           strcmp(json_string_value(json_object_get(disk, "placement")), "in") == 0;
-}
-
-/* Directories on one file system each report all of its space. */
-static uint64_t disk_room(const json_t *disks, const json_t *disk)
-{
-    const json_t *filesystem = json_object_get(disk, "filesystem");
-    const json_int_t room =
-        (json_int_t)survey_available_bytes(disk) - (json_int_t)survey_number(disk, "total_bytes") / DISK_ROOM_RESERVE_DIVISOR;
-    uint64_t sharers = 1;
-    for (size_t i = 0; json_is_string(filesystem) && i < json_array_size(disks); i++) {
-        const json_t *other = json_array_get(disks, i);
-        sharers += other != disk && is_writable(other) && json_equal(json_object_get(other, "filesystem"), filesystem) ? 1 : 0;
-    }
-    return room > 0 ? (uint64_t)room / sharers : 0;
-}
-
-/* The bytes of objects that fit. */
-static uint64_t room_of(const json_t *disks, unsigned k, unsigned m, uint8_t medium)
-{
-    uint64_t *rooms = mem_zalloc((json_array_size(disks) + 1) * sizeof(*rooms));
-    size_t count = 0;
-    for (size_t i = 0; i < json_array_size(disks); i++) {
-        const char *name = json_string_value(json_object_get(json_array_get(disks, i), "medium"));
-        const bool fits = medium == MEDIUM_ANY || (name != NULL && strcmp(name, medium_name(medium)) == 0);
-        if (fits && is_writable(json_array_get(disks, i))) {
-            rooms[count++] = disk_room(disks, json_array_get(disks, i));
-        }
-    }
-    const uint64_t bytes = disk_room_of_scheme(rooms, count, k, m);
-    mem_free(rooms);
-    return bytes;
-}
-
 unsigned admin_migration_room(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    json_t *answer = NULL;
-    struct layout_class code;
-    if (class_code_standard(query->server, &code, e) != ERRC_OK) {
+    struct server *server = query->server;
+    META_CALL(call);
+    struct disk_reports reports;
+    const bool is_known = disk_survey_reports(server, &reports, e) == ERRC_OK && meta_call_map(&server->context, &call, e) == ERRC_OK;
+    json_auto_t *capacity = is_known ? capacity_json(server, &call.op.cluster, &reports, e) : NULL;
+    disk_reports_free(&reports);
+    if (capacity == NULL) {
         return 503;
     }
-    const unsigned status = admin_disks(query, &answer, e);
-    *ret_json = json_object();
-    json_number_set(*ret_json, "free_bytes", room_of(json_object_get(answer, "disks"), code.k, code.m, code.medium));
-    json_decref(answer);
-    return status;
+    *ret_json = json_pack("{s:O}", "free_bytes", json_object_get(capacity, "room_bytes"));
+    return 200;
 }
 
 unsigned admin_migration_source(const struct admin_query *query, json_t **ret_json, struct error *e)

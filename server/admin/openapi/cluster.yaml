@@ -120,6 +120,7 @@ types:
     name: string -- The name that its processes share.
     state: MachineState
     metadata: enum(leader, voter, standby) | null
+    size_bytes?, free_bytes?: integer -- As in `capacity` of the status, except that the size includes offline disks.
     processes: MachineProcess[]
     disks[]:
       id, node: Id

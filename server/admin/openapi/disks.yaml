@@ -117,7 +117,7 @@ types:
     needs_attention: boolean -- True if the disk is offline, draining, at least 85% full, or may be missing shards.
     medium: Medium | null -- Null if it is unknown.
     medium_source: enum(detected, option, command) | null
-    filesystem: string | null -- It is equal for disks on one file system, each of which reports all of its space. Null if it is unknown,
+    filesystem: string | null -- It is equal for disks in one file system or pool, each of which reports all of its space. Null if it is unknown,
       as in a cluster.
     total_bytes, free_bytes, used_bytes, dead_bytes, shards, write_queue_bytes, fsyncs: integer
     scrub_age_seconds: integer | null -- The time since the last complete scrub, or null if there was none.

@@ -87,6 +87,7 @@ types:
       whole_quorum: Tolerance | null -- The figures if all voters ran.
       key_shares: Tolerance | null -- Null without shares.
       nodes_per_host: integer
+      disks_per_device?: integer -- The most disks of one node that share a device or pool. In `tolerance`, they count as one.
       has_zones: boolean
     durability_rule: DurabilityRule
     exempt_schemes[]:
@@ -102,6 +103,7 @@ types:
       1,000 buckets.
     weak_buckets: map<Scheme> -- Up to 100 buckets with less parity than the default.
     space_advice: SpaceAdvice | null -- While a disk is full, the first `advice` of `space`, up to 30 seconds old.
+    space_limits?: SpaceLimit[] -- Likewise, its `limits`.
 
     disks_away: AwayDisk[]
     disks_slow[]:
@@ -268,6 +270,7 @@ types:
       bucket: string
       bytes: integer -- With parity.
     advice: SpaceAdvice[] -- What can be freed, the largest first.
+    limits?: SpaceLimit[]
     counting: boolean -- Whether versions are being counted.
     sampled: boolean -- Whether the last count used samples.
     count_age_seconds: integer | null -- The age of that count, if it ran in the background.
@@ -275,6 +278,11 @@ types:
     (about): The parts count compressed data as it is stored, so the saving is not one of them.
     original_bytes, stored_bytes: integer -- Of the compressed data, without parity.
     saved_bytes: integer -- With parity.
+  SpaceLimit:
+    (about): A directory that is low on space because of a limit. See docs/reference/plan.md.
+    node: string | null
+    path: string -- Empty for a voter's own directory.
+    kind: enum(option, quota, hidden) -- The option --dir-limit, the quota of a btrfs subvolume, or a limit that a refused write has shown.
   SpaceAdvice:
     part, text: string
     bytes: integer -- With parity, and without shared data.

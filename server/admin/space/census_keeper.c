@@ -164,6 +164,6 @@ void census_keeper_stop(struct census_keeper *keeper)
     }
     shared_drop(keeper->next);
     shared_drop(keeper->last);
-    json_decref(keeper->advice.largest);
+    json_decref(keeper->advice.members);
     mem_free(keeper);
 }

@@ -27,9 +27,9 @@ struct census_view {
 /* Declares a view that ends with its scope. */
 #define CENSUS_VIEW(name) __attribute__((cleanup(census_view_end))) struct census_view name = { .census = NULL }
 
-/* The cache of space_report_advice(). The keeper frees it. */
+/* The cache of space_report_advise(). The keeper frees it. */
 struct kept_advice {
-    json_t *largest; /* NULL if there is none */
+    json_t *members; /* of the status */
     uint64_t expires_ns;
 };
 

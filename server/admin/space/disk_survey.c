@@ -1,11 +1,12 @@
 #include "server/admin/space/disk_survey.h"
 
-#include "common/base/digest.h"
+#include "common/base/disk_space.h"
 #include "common/base/mem.h"
 #include "common/rpc/rpc_schema.h"
 #include "features/service/json_set.h"
 #include "server/admin/admin_routes.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/disks/disk_filesystems.h"
 #include "server/cluster/disks/disk_reports.h"
 #include "server/cluster/scheme_room.h"
 #include "server/cluster/survey_desk.h"
@@ -98,14 +99,16 @@ const struct survey_topic voter_space_topic = { .name = VOTER_TOPIC, .asks_voter
 
 /* ---- at the leader ---- */
 
-void disk_survey_filesystem_id(const json_t *dir, uint8_t ret_id[ID_BYTES])
+/* Notes a directory that is low on space because of a limit. A database needs room for its compaction. A voter has no path. */
+static void limit_add(struct disk_survey *survey, const struct meta_node *node, struct slice path, const json_t *dir)
 {
-    const char *name = survey_text(dir, "filesystem");
-    uint8_t hash[SHA256_BYTES] = { 0 };
-    if (name != NULL) {
-        sha256_once(name, strlen(name), hash);
+    const uint64_t size_bytes = survey_number(dir, "size_bytes");
+    if (survey_text(dir, "limit") != NULL &&
+        disk_space_is_low(size_bytes, survey_number(dir, "available_bytes"), 2 * survey_number(dir, "database_bytes"))) {
+        json_t *row = json_pack("{s:o,s:o,s:s}", "node", node != NULL ? json_safe_text(node->name) : json_null(), "path",
+                                json_safe_text(path), "kind", survey_text(dir, "limit"));
+        (void)json_array_append_new(survey->limits, row);
     }
-    memcpy(ret_id, hash, ID_BYTES);
 }
 
 static void filesystem_add(struct disk_survey *survey, const struct surveyed_disk *disk, const json_t *dir)
@@ -114,13 +117,16 @@ static void filesystem_add(struct disk_survey *survey, const struct surveyed_dis
     const uint64_t size_bytes = survey_number(dir, "size_bytes"), unused_bytes = MIN(size_bytes, survey_number(dir, "unused_bytes"));
     const uint64_t available_bytes = MIN(unused_bytes, survey_number(dir, "available_bytes"));
     filesystem->disk_count++;
-    filesystem->size_bytes = size_bytes;
-    filesystem->used_bytes = size_bytes - unused_bytes;
     filesystem->free_bytes = scheme_room_unreserved(size_bytes, available_bytes);
     filesystem->system_reserve_bytes = unused_bytes - available_bytes;
     filesystem->database_bytes += survey_number(dir, "database_bytes");
     filesystem->segment_bytes += disk->live_bytes + disk->dead_bytes + disk->open_bytes;
     filesystem->live_bytes += disk->live_bytes;
+    filesystem->used_bytes = size_bytes - unused_bytes;
+    if (filesystem->disk_count > 1) { /* a ZFS dataset shows only its own use */
+        filesystem->used_bytes = MAX(filesystem->used_bytes, filesystem->database_bytes + filesystem->segment_bytes);
+    }
+    filesystem->size_bytes = filesystem->used_bytes + unused_bytes;
 }
 
 static void disk_add(struct disk_survey *survey, const struct meta_cluster_reply *map, const json_t *dir)
@@ -140,7 +146,8 @@ static void disk_add(struct disk_survey *survey, const struct meta_cluster_reply
     disk->dead_bytes = survey_number(dir, "dead_bytes");
     const uint64_t segment_bytes = survey_number(dir, "segment_bytes");
     disk->open_bytes = segment_bytes - MIN(segment_bytes, disk->live_bytes + disk->dead_bytes);
-    disk_survey_filesystem_id(dir, disk->filesystem);
+    memcpy(disk->filesystem, disk_filesystems_read(dir).space, ID_BYTES);
+    limit_add(survey, meta_cluster_node(map, known->node), known->path, dir);
     filesystem_add(survey, disk, dir);
 }
 
@@ -182,11 +189,13 @@ static void voter_add(struct server *server, uint64_t ticket, struct disk_survey
     json_auto_t *answer = json_loadb((const char *)text.data, text.len, 0, NULL);
     const json_t *dirs = json_object_get(answer, "dirs");
     for (size_t i = 0; i < json_array_size(dirs); i++) {
-        uint8_t id[ID_BYTES];
-        disk_survey_filesystem_id(json_array_get(dirs, i), id);
-        struct surveyed_filesystem *filesystem = id_table_find(&survey->filesystems, id);
+        const struct disk_filesystem found = disk_filesystems_read(json_array_get(dirs, i));
+        struct surveyed_filesystem *filesystem = id_table_find(&survey->filesystems, found.space);
         if (filesystem != NULL) {
             filesystem->database_bytes += survey_number(json_array_get(dirs, i), "database_bytes");
+        }
+        if (filesystem == NULL || json_array_size(survey->limits) == 0) {
+            limit_add(survey, NULL, slice_str(""), json_array_get(dirs, i));
         }
     }
     enc_free(&text);
@@ -213,12 +222,14 @@ static void cluster_ask(struct server *server, const struct meta_cluster_reply *
 
 enum errc disk_survey_take(struct server *server, const struct meta_cluster_reply *map, struct disk_survey *ret, struct error *e)
 {
-    *ret = (struct disk_survey){ 0 };
+    *ret = (struct disk_survey){ .limits = json_array() };
     if (server->cluster != NULL) {
         cluster_ask(server, map, ret);
     } else {
         json_t *answer = own_disks_measure(server, e);
         if (answer == NULL) {
+            json_decref(ret->limits);
+            ret->limits = NULL;
             return e->code;
         }
         node_add(ret, map, answer);
@@ -231,6 +242,7 @@ enum errc disk_survey_take(struct server *server, const struct meta_cluster_repl
 
 void disk_survey_free(struct disk_survey *survey)
 {
+    json_decref(survey->limits);
     id_table_free(&survey->disks);
     id_table_free(&survey->filesystems);
 }

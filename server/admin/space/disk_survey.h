@@ -26,6 +26,7 @@ struct surveyed_disk {
 
 struct disk_survey {
     struct id_table disks, filesystems;
+    json_t *limits;         /* of the type SpaceLimit */
     unsigned missing_count; /* disks of the map that are offline or did not answer */
 };
 
@@ -35,8 +36,6 @@ MUST_CHECK enum errc disk_survey_reports(struct server *server, struct disk_repo
 MUST_CHECK enum errc disk_survey_take(struct server *server, const struct meta_cluster_reply *map, struct disk_survey *ret,
                                       struct error *e);
 void disk_survey_free(struct disk_survey *survey);
-/* Of a directory in the answer of /node/v1/space. */
-void disk_survey_filesystem_id(const json_t *dir, uint8_t ret_id[ID_BYTES]);
 
 /* The data directory of a voter, which may be on the file system of a disk. */
 extern const struct survey_topic voter_space_topic;

@@ -375,6 +375,7 @@ static json_t *report_json(const struct report *report)
     (void)json_object_set(json, "partly_used", report->partly_used);
     (void)json_object_set(json, "largest_buckets", report->largest_buckets);
     (void)json_object_set(json, "capacity", report->capacity);
+    (void)json_object_set(json, "limits", report->survey.limits);
     json_number_set(json, "system_reserve_bytes", report->system_reserve_bytes);
     return json;
 }
@@ -391,17 +392,18 @@ static json_t *space_report_make(struct server *server, struct error *e)
     return json;
 }
 
-json_t *space_report_advice(struct server *server)
+void space_report_advise(struct server *server, json_t *status)
 {
     struct kept_advice *kept = census_keeper_advice(server);
     if (env_now_ns(server->env) >= kept->expires_ns) {
         struct error ignored = ERROR_INIT;
         json_auto_t *report = space_report_make(server, &ignored);
-        json_decref(kept->largest);
-        kept->largest = json_incref(json_array_get(json_object_get(report, "advice"), 0));
+        json_decref(kept->members);
+        kept->members = json_pack("{s:O?,s:O*}", "space_advice", json_array_get(json_object_get(report, "advice"), 0), "space_limits",
+                                  json_object_get(report, "limits"));
         kept->expires_ns = env_now_ns(server->env) + ADVICE_KEPT_NS;
     }
-    return kept->largest != NULL ? json_deep_copy(kept->largest) : json_null();
+    (void)json_object_update_new(status, json_deep_copy(kept->members));
 }
 
 unsigned admin_space(const struct admin_query *query, json_t **ret_json, struct error *e)

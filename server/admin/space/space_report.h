@@ -6,7 +6,7 @@
 
 struct server;
 
-/* The first advice of a report that is at most 30 seconds old, or JSON's null. */
-json_t *space_report_advice(struct server *server);
+/* Sets `space_advice` and `space_limits`, from a report that is at most 30 seconds old. */
+void space_report_advise(struct server *server, json_t *status);
 
 #endif

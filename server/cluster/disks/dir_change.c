@@ -12,6 +12,7 @@
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
 #include "server/cluster/roles/server_node.h"
+#include "server/datadir/dir_limits.h"
 #include "server/datadir/dir_proof.h"
 #include "server/server.h"
 #include "storage-node/superblock.h"
@@ -123,6 +124,7 @@ static enum errc lost_disk_leave(struct server *server, struct disk_id lost, boo
 /* An attempt that failed behind this may have left it in service. */
 static enum errc disk_into_service(struct server *server, const struct data_dir *dir, struct error *e)
 {
+    dir_limits_add(&server->options, dir->path);
     const struct node_disk_config config = server_disk_config(server, dir);
     enum errc rc = node_disk_state(server->node, dir->disk) == DISK_ABSENT ? node_disk_add(server->node, &config, e) : ERRC_OK;
     if (rc != ERRC_OK) {

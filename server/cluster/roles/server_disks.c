@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/base/memory_limit.h"
+#include "common/io/dir_limit.h"
 #include "common/io/log.h"
 #include "common/messages/scheme_setting.h"
 #include "server/cluster/disks/cluster_layout.h"
@@ -131,24 +132,35 @@ void server_dir_formatted(struct server *server, const struct data_dir *dir)
     }
 }
 
-bool server_dirs_share_file_system(const struct server *server)
+static bool dirs_are_plain(const struct server *server)
 {
-    uint64_t device = 0;
     for (unsigned i = 0; i < server->dirs.count; i++) {
-        const struct data_dir *dir = &server->dirs.dirs[i];
-        struct env_stat own;
-        if (!data_dir_is_plain(server->env, dir) || server->env->vt->stat_path(server->env, dir->path, &own, NULL) != ERRC_OK ||
-            (i > 0 && own.device != device)) {
+        if (!data_dir_is_plain(server->env, &server->dirs.dirs[i])) {
             return false;
         }
-        device = own.device;
     }
-    return server->dirs.count > 1;
+    return true;
+}
+
+const char *server_dirs_common_place(const struct server *server)
+{
+    struct dir_pool first, own;
+    if (server->dirs.count < 2 || !dir_pool_find(server->dirs.dirs[0].path, &first)) {
+        return NULL;
+    }
+    const char *place = "file system";
+    for (unsigned i = 1; i < server->dirs.count; i++) {
+        if (!dir_pool_find(server->dirs.dirs[i].path, &own) || strcmp(own.device, first.device) != 0) {
+            return NULL;
+        }
+        place = strcmp(own.space, first.space) == 0 ? place : "device";
+    }
+    return place;
 }
 
 void server_dirs_formatted(struct server *server)
 {
-    const bool are_together = server_dirs_share_file_system(server);
+    const bool are_together = dirs_are_plain(server) && server_dirs_common_place(server) != NULL;
     for (unsigned i = 0; i < server->dirs.count; i++) {
         if (!are_together) {
             server_dir_formatted(server, &server->dirs.dirs[i]);
@@ -166,25 +178,25 @@ static bool may_look(const struct server *server, const struct data_dir *dir)
     return node_disk_state(server->node, dir->disk) != DISK_FENCED;
 }
 
-/* What the directory can hold, by which disks are written to; 0: not known. DIRs of one file system share it. */
+static bool dir_measure(struct server *server, const struct data_dir *dir, struct dir_limit_view *ret)
+{
+    struct env_space space;
+    return may_look(server, dir) && server->env->vt->space(server->env, dir->path, &space, NULL) == ERRC_OK &&
+           dir_limit_view(dir->path, ret);
+}
+
+/* What the directory can hold, by which disks are written to; 0: not known. DIRs of one pool share it. */
 static uint64_t dir_bytes(struct server *server, const struct data_dir *dir)
 {
-    struct env *env = server->env;
-    struct env_space space;
-    struct env_stat own;
-    struct env_stat other;
+    struct dir_limit_view own, other;
     unsigned sharers = 0;
-    if (!may_look(server, dir) || env->vt->space(env, dir->path, &space, NULL) != ERRC_OK ||
-        env->vt->stat_path(env, dir->path, &own, NULL) != ERRC_OK) {
+    if (!dir_measure(server, dir, &own)) {
         return 0;
     }
     for (unsigned i = 0; i < server->dirs.count; i++) {
-        const struct data_dir *sharer = &server->dirs.dirs[i];
-        if (may_look(server, sharer) && env->vt->stat_path(env, sharer->path, &other, NULL) == ERRC_OK) {
-            sharers += other.device == own.device ? 1 : 0;
-        }
+        sharers += dir_measure(server, &server->dirs.dirs[i], &other) && strcmp(other.pool.space, own.pool.space) == 0;
     }
-    return space.total_bytes / (sharers > 0 ? sharers : 1);
+    return own.total_bytes / (sharers > 0 ? sharers : 1);
 }
 
 enum errc server_disk_put(struct server *server, const struct data_dir *dir, struct disk_id replaces, struct error *e)

@@ -37,8 +37,8 @@ void server_dirs_note(const struct server *server); /* leaves hints about the mo
 void server_dir_formatted(struct server *server, const struct data_dir *dir);
 /* The same for all directories of a first start. */
 void server_dirs_formatted(struct server *server);
-/* Whether there are several directories, all on one file system, and none is a mount point. */
-bool server_dirs_share_file_system(const struct server *server);
+/* "file system" or "device" if there are several directories, and all are on one. Otherwise NULL. */
+const char *server_dirs_common_place(const struct server *server);
 /* Puts the DIR's disk into the map, IN; `replaces`: in the places of that one, zeros: none. CONFLICT: not taken. */
 MUST_CHECK enum errc server_disk_put(struct server *server, const struct data_dir *dir, struct disk_id replaces, struct error *e);
 

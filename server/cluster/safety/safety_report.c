@@ -1,5 +1,6 @@
 #include "server/cluster/safety/safety_report.h"
 
+#include "server/cluster/disks/disk_filesystems.h"
 #include "server/cluster/keys/voter_shares.h"
 #include "server/cluster/safety/machine_count.h"
 #include "server/cluster/safety/tolerance.h"
@@ -93,6 +94,13 @@ static struct loss_tolerance by_hosts(const struct safety_report *report, struct
     return by_nodes;
 }
 
+/* A device takes all its disks with it, but never more than its machine. */
+static struct loss_tolerance by_devices(const struct safety_report *report, struct loss_tolerance by_disks)
+{
+    by_disks.disks = MAX(by_disks.disks / (int)report->disks_per_device, by_disks.nodes);
+    return by_disks;
+}
+
 enum errc safety_report_make(struct server *server, const struct meta_cluster_reply *map, const struct stripe_census *census,
                              struct safety_report *ret, struct error *e)
 {
@@ -105,6 +113,7 @@ enum errc safety_report_make(struct server *server, const struct meta_cluster_re
     storage_judge(server, map, census, ret);
     ret->metadata = metadata_judge(server, map, &voter);
     ret->nodes_per_host = machine_most_nodes(map);
+    ret->disks_per_device = disk_filesystems_per_device(server, map);
     ret->links = failing_links_find(server, map, NULL);
 
     const struct loss_tolerance metadata = tolerance_min(ret->metadata.copies, ret->metadata.key_shares);
@@ -112,5 +121,7 @@ enum errc safety_report_make(struct server *server, const struct meta_cluster_re
     const bool is_hindered = ret->links.hinders_service || voter.is_read_only || voter.room != VOTER_ROOM_ENOUGH;
     ret->data = tolerance_normalized(tolerance_min(by_hosts(ret, ret->stripes), metadata));
     ret->service = is_hindered ? TOLERANCE_NONE : tolerance_normalized(tolerance_min(ret->data, changes));
+    ret->data = by_devices(ret, ret->data);
+    ret->service = by_devices(ret, ret->service);
     return ERRC_OK;
 }

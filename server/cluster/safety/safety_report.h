@@ -24,7 +24,7 @@ struct safety_report {
     struct loss_tolerance stripes;       /* by storage nodes, like the next */
     struct loss_tolerance writes;
     struct metadata_tolerance metadata;
-    unsigned nodes_per_host;
+    unsigned nodes_per_host, disks_per_device;
     struct failing_links links;
     struct code_set codes; /* in use; the default comes first */
 };

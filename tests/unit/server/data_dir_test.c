@@ -3,6 +3,7 @@
  * locked, or vanish under the lock; links and files of others in a DIR that would be emptied. Real files, faults by the seam.
  */
 #include "common/base/mem.h"
+#include "common/io/log_recent.h"
 #include "common/secrets/sealed_credentials.h"
 #include "server/datadir/data_dir.h"
 #include "server/datadir/folder_make.h"
@@ -28,6 +29,7 @@ static struct {
     struct env env;
     char root[64];
     enum errc lock_fault;      /* of every lock, 0: none */
+    bool grants_every_lock;
     unsigned lock_vanishes;    /* so many times the file is removed before its lock is taken */
     bool open_fails;           /* of a name that ends with open_fails_at */
     char open_fails_at[64];
@@ -51,7 +53,7 @@ static enum errc fault_lock(struct env *env, struct env_file *file, struct error
         assert_int_equal(unlink(path), 0);
         mem_free(path);
     }
-    return env_real()->vt->lock(env, file, e);
+    return world.grants_every_lock ? ERRC_OK : env_real()->vt->lock(env, file, e);
 }
 
 static enum errc fault_open(struct env *env, const char *path, unsigned flags, struct env_file **ret, struct error *e)
@@ -233,6 +235,23 @@ static void a_lock_that_vanishes_is_taken_anew(void **state)
     data_dirs_close(&dirs);
 }
 
+static void a_store_starts_although_its_locks_do_not_work(void **state)
+{
+    (void)state;
+    static char log[LOG_RECENT_BYTES + 1];
+    struct data_dirs dirs;
+    format_a();
+    (void)log_recent_copy(log);
+    assert_null(strstr(log, "file_system_unfit"));
+    world.grants_every_lock = true;
+    assert_int_equal(open_a(&dirs, NULL), ERRC_OK);
+    world.grants_every_lock = false;
+    assert_int_equal(dirs.dirs[0].kind, DATA_DIR_KNOWN);
+    (void)log_recent_copy(log);
+    assert_non_null(strstr(log, "named volume"));
+    data_dirs_close(&dirs);
+}
+
 /* ---- what is removed ---- */
 
 static void refused(const char *name)
@@ -367,6 +386,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_lock_that_cannot_be_opened, setup, teardown),
         cmocka_unit_test_setup_teardown(a_lock_that_fails_says_why, setup, teardown),
         cmocka_unit_test_setup_teardown(a_lock_that_vanishes_is_taken_anew, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_store_starts_although_its_locks_do_not_work, setup, teardown),
         cmocka_unit_test_setup_teardown(links_are_not_followed, setup, teardown),
         cmocka_unit_test_setup_teardown(files_of_others_stay, setup, teardown),
         cmocka_unit_test_setup_teardown(credentials_of_others_stay, setup, teardown),

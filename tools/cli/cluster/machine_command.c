@@ -30,17 +30,16 @@ static const char *first_text(const json_t *machine, const char *name)
 static void machine_print(const json_t *machine, int name_width)
 {
     const json_t *disks = json_object_get(machine, "disks");
-    long long total_bytes = 0, free_bytes = 0;
+    const bool has_space = json_object_get(machine, "size_bytes") != NULL; /* an older server does not say */
     unsigned online = 0;
     for (size_t i = 0; i < json_array_size(disks); i++) {
         online += format_flag(json_array_get(disks, i), "online");
-        total_bytes += format_number(json_array_get(disks, i), "total_bytes");
-        free_bytes += format_available_bytes(json_array_get(disks, i));
     }
     char counts[FORMAT_AMOUNT_BYTES], size[FORMAT_AMOUNT_BYTES], room[FORMAT_AMOUNT_BYTES];
     (void)snprintf(counts, sizeof(counts), "%u/%u", online, (unsigned)json_array_size(disks));
     (void)printf(ROW_FORMAT, name_width, format_text(machine, "name"), format_text(machine, "state"), format_text(machine, "metadata"),
-                 counts, format_bytes(total_bytes, size), online > 0 ? format_bytes(free_bytes, room) : "-", first_text(machine, "version"),
+                 counts, has_space ? format_bytes(format_number(machine, "size_bytes"), size) : "-",
+                 has_space && online > 0 ? format_bytes(format_number(machine, "free_bytes"), room) : "-", first_text(machine, "version"),
                  first_text(machine, "zone"));
 }
 

@@ -1,0 +1,331 @@
+#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+"""Directories that are not what statfs() says: subvolumes, datasets, partitions, quotas, caps, and file systems that lack something.
+
+    tests/recovery/file_systems.py [CASE...]
+
+The file systems are real. ZFS is zfs-fuse, not the kernel's OpenZFS.
+"""
+import ctypes
+import os
+import random
+import shutil
+import subprocess
+from pathlib import Path
+
+from tests.harness.counter import NeedsPrivilege, NotApplicable, Skip, equal, true
+from tests.harness.store_client import http
+from tests.harness.waiting import until
+from tests.recovery.machine_cluster import MachineCluster
+from tests.recovery.model import Model, delete_prefix
+from tests.recovery.servers import fill
+from tests.recovery.stores import MIB, Single, ok, run_cases, says
+
+GIB = 1 << 30
+CLONE_NEWNS = 0x20000
+
+
+def shell(*words):
+    if shutil.which(words[0]) is None:
+        raise Skip(f"{words[0]} is not installed")
+    done = subprocess.run([str(word) for word in words], capture_output=True, text=True, check=False)
+    true(done.returncode == 0, f"{words}: {done.stdout}{done.stderr}")
+    return done.stdout.strip()
+
+
+def new_image(world, size):
+    if os.geteuid() != 0 or not os.path.exists("/dev/loop-control"):
+        raise NeedsPrivilege("it needs root and loop devices")
+    image = world.folder / world.unique_name("image")
+    shell("truncate", "-s", size, image)
+    return image
+
+
+def mount(world, path, *words):
+    path.mkdir(parents=True, exist_ok=True)
+    shell(*words, path)
+    world.mounts.append(path)
+
+
+def mount_btrfs(world, path, size="8G"):
+    image = new_image(world, size)
+    shell("mkfs.btrfs", "-q", image)
+    mount(world, path, "mount", "-o", "loop", image)
+    return path
+
+
+def subvolume(path):
+    shell("btrfs", "subvolume", "create", path)
+    return path
+
+
+def start_zfs(world):
+    """The daemon's socket and state are in a mount namespace of this process, apart from any ZFS of the machine."""
+    image = new_image(world, "2G")
+    if shutil.which("zfs-fuse") is None:
+        raise Skip("zfs-fuse is not installed")
+    if ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
+        raise NeedsPrivilege("this user may not create a mount namespace")
+    shell("mount", "--make-rprivate", "/")
+    for folder in ("/run", "/var/lib/zfs"):
+        mount(world, Path(folder), "mount", "-t", "tmpfs", "tmpfs")
+    Path("/run/lock").mkdir()
+    daemon = subprocess.Popen(["zfs-fuse", "--no-daemon", "--no-kstat-mount"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    world.cleanup.callback(daemon.wait)
+    world.cleanup.callback(daemon.kill)
+    until("zfs-fuse listens", Path("/run/zfs/zfs_socket").exists)
+    shell("zpool", "create", "-m", "none", "tank", image)
+
+
+def with_objects(store):
+    model = Model(store, random.Random(1))
+    model.work(20)
+    return model
+
+
+def minio_metric(server, name):
+    text = http(f"http://{server.listen}/minio/v2/metrics/cluster")[1]
+    return int(next(line for line in text.splitlines() if line.startswith(f"minio_cluster_capacity_{name}_bytes")).split()[-1])
+
+
+# ---- pools ----
+
+def assert_one_device(server, size_bytes, spaces):
+    """Every report of capacity and of tolerance."""
+    server.up(env={"MINIO_PROMETHEUS_AUTH_TYPE": "public"})
+    true("they fail together" in server.log(), f"the start warns: {server.log()}")
+    status, space = server.ask("status"), server.ask("space")
+    sizes = {"status": status["capacity"]["size_bytes"], "media": sum(row["total_bytes"] for row in status["media"]),
+             "space": space["size_bytes"], "MinIO's metric": minio_metric(server, "raw_total")}
+    for report, size in sizes.items():
+        true(size_bytes * 0.8 < size <= size_bytes, f"{report} shows {size} bytes of {size_bytes}")
+    usable = status["capacity"]["usable_bytes"]
+    true(abs(minio_metric(server, "usable_total") - usable) < usable / 20, "MinIO's usable capacity is that of the status")
+    equal((space["filesystems"], len({disk["filesystem"] for disk in status["disks"]})), (spaces, spaces), "file systems")
+    equal((status["tolerance"]["data"]["disks"], status["tolerance"]["service"]["disks"]), (0, 0), "disks that may fail")
+    true("shared_device" in server.advice("notices"), "the status gives the cause")
+
+
+def subvolumes_of_btrfs_are_one_disk(world):
+    server = Single(world, "s", 0)
+    pool = mount_btrfs(world, server.home / "pool")
+    server.disks = [subvolume(pool / f"d{number}") for number in range(6)]
+    assert_one_device(server, 8 * GIB, spaces=1)
+
+
+def datasets_of_zfs_are_one_disk(world):
+    start_zfs(world)
+    server = Single(world, "s", 3)
+    for disk in server.disks:
+        shell("zfs", "create", "-o", f"mountpoint={disk}", f"tank/{disk.name}")
+        world.mounts.append(disk)
+    assert_one_device(server, 2 * GIB, spaces=1)
+    with_objects(server).check()
+
+
+def partitions_fail_together_but_have_their_own_space(world):
+    server = Single(world, "s", 2)
+    loop = shell("losetup", "--find", "--show", "--partscan", new_image(world, "2G"))
+    world.cleanup.callback(shell, "losetup", "--detach", loop)
+    sectors = GIB // 512
+    for index, disk in enumerate(server.disks):
+        shell("addpart", loop, index + 1, index * sectors, sectors)
+        major, minor = Path(f"/sys/class/block/{Path(loop).name}p{index + 1}/dev").read_text().split(":")
+        node = world.folder / f"partition{index}"
+        shell("mknod", node, "b", major, minor.strip())
+        shell("mkfs.ext4", "-q", node)
+        mount(world, disk, "mount", node)
+    assert_one_device(server, 2 * GIB, spaces=2)
+
+
+def separate_file_systems_are_separate_disks(world):
+    server = Single(world, "s", 3)
+    for disk in server.disks:
+        mount_btrfs(world, disk, "1G")
+    status = server.up().ask("status")
+    equal((status["capacity"]["size_bytes"], status["tolerance"]["data"]["disks"]), (3 * GIB, 1), "the size, and the disks that may fail")
+    true("shared_device" not in server.advice("notices") and "fail together" not in server.log(), "there is no warning")
+    equal([file for disk in server.disks for file in disk.glob("ballast*")], [], "ballast without any quota")
+
+
+# ---- limits ----
+
+def fill_until_named(model, size, cause):
+    """A checkpoint or a compaction may make room again after a refusal."""
+    store = model.store
+
+    def advice():
+        status = store.ask("status")
+        return {row["id"]: row["text"] for row in status["problems"] + status["notices"]}
+
+    def is_named():
+        equal(fill(model, size), 507, f"the refusal of {size} bytes")
+        return cause in advice().get("space_limit", "")
+    until(lambda: f"the status names {cause}: {advice()}", is_named)
+    equal({disk["state"] for disk in store.ask("disk", "list")["disks"]} - {"online", "full"}, set(), "the states of failed disks")
+
+
+def assert_survives_limit(store, restart, cause, sizes=(4 * MIB, 7000, 900), make_room=lambda: None):
+    model = with_objects(store)
+    for size in sizes:
+        fill_until_named(model, size, cause)
+    victim = model.pick(lambda version: version.key.startswith("fill"))
+    ok(store.s3().delete("plain", victim.key))
+    victim.is_deleted = True
+    restart()
+    model.check()
+    fill_until_named(model, sizes[0], cause)
+    delete_prefix(store.s3(), "plain", "fill")
+    make_room()
+    until("writes are accepted again", lambda: store.s3().put("plain", "again", os.urandom(MIB)).status == 200)
+
+
+def set_quota(share, size):
+    shell("btrfs", "quota", "enable", share)
+    shell("btrfs", "qgroup", "limit", size, share)
+
+
+def set_hidden_quota(share, size):
+    """A quota on a parent group, which Cairn cannot read."""
+    shell("btrfs", "quota", "enable", share)
+    shell("btrfs", "qgroup", "create", "1/1", share)
+    shell("btrfs", "qgroup", "assign", "--no-rescan", f"0/{shell('btrfs', 'inspect-internal', 'rootid', share)}", "1/1", share)
+    shell("btrfs", "quota", "rescan", "-w", share)
+    shell("btrfs", "qgroup", "limit", size, "1/1", share)
+
+
+def in_a_subvolume(world, limit, size, disks=1):
+    server = Single(world, "s", 0)
+    share = subvolume(mount_btrfs(world, server.home / "pool") / "share")
+    limit(share, size)
+    server.disks = [share / f"d{number}" for number in range(disks)]
+    return server.up()
+
+
+def a_server_survives_the_quota_of_its_subvolume(world):
+    server = in_a_subvolume(world, set_quota, "150M", disks=3)
+    true(server.ask("status")["capacity"]["size_bytes"] <= 150 * MIB, "the quota is the size, and counts once")
+    assert_survives_limit(server, server.up, "btrfs subvolume")
+
+
+def raise_hidden_quota(server):
+    shell("btrfs", "qgroup", "limit", "1G", "1/1", server.disks[0])
+    (server.disks[0] / "limit").unlink()
+
+
+def a_server_survives_a_hidden_quota(world):
+    server = in_a_subvolume(world, set_hidden_quota, "150M")
+    assert_survives_limit(server, server.up, "df does not show")
+    raise_hidden_quota(server)
+    until("the larger quota is used", lambda: server.s3().put("plain", "large", os.urandom(160 * MIB)).status == 200)
+
+
+def the_metadata_survives_a_hidden_quota(world):
+    """Inline objects free their space only with a compaction, for which so small a store has no room."""
+    server = in_a_subvolume(world, set_hidden_quota, "60M")
+    assert_survives_limit(server, server.up, "df does not show", sizes=(3500,), make_room=lambda: raise_hidden_quota(server))
+
+
+def a_server_stops_at_its_cap(world):
+    server = Single(world, "s", 3, "--dir-limit", "128MiB").up()
+    equal(server.ask("status")["capacity"]["size_bytes"], 3 * 128 * MIB, "the size")
+    assert_survives_limit(server, server.up, "--dir-limit")
+
+
+def a_cap_below_what_is_stored_loses_nothing(world):
+    server = Single(world, "s", 2).up()
+    model = with_objects(server)
+    for _ in range(50):
+        model.put(server.s3(), "plain", model.name("fill"), [4 * MIB], {})
+    server.up(env={"CAIRN_DIR_LIMIT": "128MiB"})
+    equal([server.s3().put("plain", "more", os.urandom(size)).status for size in (MIB, 100)], [507, 507], "the refusals")
+    fill_until_named(model, MIB, "--dir-limit")
+    model.check()
+    delete_prefix(server.s3(), "plain", "fill")
+    until("writes are accepted again", lambda: server.s3().put("plain", "again", os.urandom(MIB)).status == 200)
+
+
+def caps_do_not_exceed_their_pool(world):
+    server = Single(world, "s", 3, "--dir-limit", "1GiB")
+    world.mount(server.home, 900)
+    server.up()
+    until("each disk has been measured with the others", lambda: server.ask("status")["capacity"]["size_bytes"] <= 900 * MIB)
+
+
+def a_wrong_cap_is_refused(world):
+    for value, cause in (("1MiB", "at least 128MiB"), ("much", "at least 128MiB"), ("1GiB:/elsewhere", "matches none")):
+        says(world.run("server", "--dir-limit", value, world.folder / "d", status=2), cause)
+
+
+def assert_cluster_survives(world, prepare, cause):
+    class Limited(MachineCluster):
+        def prepare(self, machine):
+            machine.words = lambda: type(machine).words(machine)[:-2]  # without --metadata-dir, the voter is on the limited disks
+            prepare(machine)
+
+    def restart():
+        for machine in cluster.nodes:
+            machine.kill()
+        cluster.start_all()
+        for machine in cluster.nodes:
+            machine.ready()
+        until("all disks are back", lambda: sum(disk["online"] for row in cluster.listing() for disk in row["disks"]) == 6)
+        until("the gateway reaches them", lambda: cluster.s3().put("plain", "fill-probe", os.urandom(MIB)).status in (200, 507))
+    cluster = Limited(world, "c", 0)
+    assert_survives_limit(cluster, restart, cause)
+    return cluster
+
+
+def in_subvolumes(world, limit):
+    def prepare(machine):
+        share = subvolume(mount_btrfs(world, machine.home / "pool") / "share")
+        limit(share, "200M")
+        machine.disks = [share / "d1", share / "d2"]
+    return prepare
+
+
+def a_cluster_stops_at_its_caps(world):
+    cluster = assert_cluster_survives(world, lambda machine: machine.options.extend(["--dir-limit", "128MiB"]), "--dir-limit")
+    equal([row["size_bytes"] for row in cluster.listing()], [256 * MIB] * 3, "the machines' sizes")
+
+
+def a_cluster_survives_its_quotas(world):
+    cluster = assert_cluster_survives(world, in_subvolumes(world, set_quota), "btrfs subvolume")
+    true(all(row["size_bytes"] <= 200 * MIB for row in cluster.listing()), "a machine's quota counts once")
+    equal(cluster.ask("status")["tolerance_basis"]["disks_per_device"], 2, "disks that fail together")
+
+
+def a_cluster_survives_hidden_quotas(world):
+    assert_cluster_survives(world, in_subvolumes(world, set_hidden_quota), "df does not show")
+
+
+# ---- what a file system lacks ----
+
+def unstable_inodes_are_named_and_fence_nothing(world):
+    server = Single(world, "s", 1)
+    below = new_image(world, "0").with_name("below")
+    below.mkdir()
+    if " 2.33." not in shell("mergerfs", "-V"):
+        raise NotApplicable("later versions of mergerfs always have stable inode numbers")
+    mount(world, server.disks[0], "mergerfs", "-o", "minfreespace=1M", below)
+    model = with_objects(server.up())
+    true("use_ino" in server.log(), f"the start gives the remedy: {server.log()}")
+    superblock = server.disks[0] / "disk"
+    inode = superblock.stat().st_ino
+
+    def is_renumbered():
+        shell("mount", "-i", "-o", "remount", server.disks[0])  # drops the unused inodes of this file system only
+        return superblock.stat().st_ino != inode
+    until("the superblock has another inode number", is_renumbered)
+    model.put(server.s3(), "plain", "large", [80 * MIB], {})  # each new segment checks the disk's identity
+    model.check()
+    true("disk_fenced" not in server.log(), server.log())
+
+
+if __name__ == "__main__":
+    run_cases("file_systems", [
+        subvolumes_of_btrfs_are_one_disk, datasets_of_zfs_are_one_disk, partitions_fail_together_but_have_their_own_space,
+        separate_file_systems_are_separate_disks, a_server_survives_the_quota_of_its_subvolume, a_server_survives_a_hidden_quota,
+        the_metadata_survives_a_hidden_quota, a_server_stops_at_its_cap, a_cap_below_what_is_stored_loses_nothing,
+        caps_do_not_exceed_their_pool, a_wrong_cap_is_refused, a_cluster_stops_at_its_caps, a_cluster_survives_its_quotas,
+        a_cluster_survives_hidden_quotas, unstable_inodes_are_named_and_fence_nothing,
+    ])
