@@ -253,7 +253,11 @@ static void on_reference(void *ctx, const xmlChar *name)
 }
 
 /* libxml2 reports through its own default printer unless somebody listens. */
-static void on_error(void *ctx, xmlErrorPtr error)
+#if LIBXML_VERSION >= 21200
+static void on_error(void *ctx, const xmlError *error)
+#else
+static void on_error(void *ctx, xmlError *error)
+#endif
 {
     (void)ctx;
     (void)error;
