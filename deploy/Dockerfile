@@ -3,7 +3,7 @@
 #   docker build -t cairn -f deploy/Dockerfile .
 FROM debian:12-slim AS build
 WORKDIR /cairn
-COPY tools/dev/install.sh tools/dev/backports_source.sh tools/dev/packages.txt tools/dev/
+COPY tools/dev/install.sh tools/dev/debian_release.sh tools/dev/packages.txt tools/dev/
 RUN tools/dev/install.sh build image
 COPY . .
 RUN make image

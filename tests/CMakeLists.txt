@@ -30,7 +30,7 @@ foreach(module ${CAIRN_MODULES})
     target_sources(cairn_shared PRIVATE $<TARGET_OBJECTS:${module}>)
 endforeach()
 set(shared_libraries ${CAIRN_LIBRARIES})
-list(REMOVE_ITEM shared_libraries PkgConfig::RAFT) # its archive cannot go into a shared object
+list(REMOVE_ITEM shared_libraries PkgConfig::RAFT) # Debian's archive cannot go into a shared object; that of build/libraft can
 target_link_libraries(cairn_shared PUBLIC ${shared_libraries} ${RAFT_LINK_LIBRARIES})
 target_link_options(cairn_shared PRIVATE $<TARGET_PROPERTY:cairn_product,INTERFACE_LINK_OPTIONS>)
 
@@ -45,6 +45,14 @@ foreach(source ${test_sources})
     add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(${name} PROPERTIES TIMEOUT 900)
 endforeach()
+
+if(CAIRN_IPSEC_MB)
+    target_compile_definitions(aead_test PRIVATE CAIRN_IPSEC_MB)
+endif()
+
+if(NOT CAIRN_LDAP)
+    target_compile_definitions(interrupted_calls_test PRIVATE CAIRN_WITHOUT_LDAP)
+endif()
 
 # Simulations that are too long for ctest: sim/run_upkeep.sh.
 foreach(name rebuild_scale upkeep_load)

@@ -5,6 +5,9 @@
 #include <string.h>
 
 #define FILES_MAX 10
+#ifndef CAIRN_NATS_FILE /* the version whose headers this build used, which may be newer than those below */
+#define CAIRN_NATS_FILE NULL
+#endif
 
 /* Distributions name a library by its version. What Cairn calls is the same in all versions that are listed. */
 static const struct {
@@ -19,7 +22,7 @@ static const struct {
     [LIBRARY_NATS] = { "NATS",
                        "of libnats 3.4 to 3.11, such as libnats3.10,",
                        { "libnats.so.3.11", "libnats.so.3.10", "libnats.so.3.9", "libnats.so.3.8", "libnats.so.3.7", "libnats.so.3.6",
-                         "libnats.so.3.5", "libnats.so.3.4" } },
+                         "libnats.so.3.5", "libnats.so.3.4", CAIRN_NATS_FILE } },
     [LIBRARY_POSTGRESQL] = { "PostgreSQL", "libpq5 (RPM: libpq)", { "libpq.so.5" } },
 };
 

@@ -36,6 +36,9 @@ struct library {
     static const struct library_symbol symbols[] = { FUNCTIONS(LIBRARY_SYMBOL){ NULL, NULL } };                                            \
     static struct library library = { kind, symbols, init, false }
 
+/* The refusal of a feature that the build has left out. */
+#define LIBRARY_LEFT_OUT(title, option) "this cairn was built without " title ": use the packages of 'make dist', or -DCAIRN_" option "=ON"
+
 /* UNSUPPORTED: it is not installed. */
 MUST_CHECK enum errc library_load(struct library *library, struct error *e);
 

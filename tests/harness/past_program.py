@@ -5,6 +5,7 @@ import subprocess
 
 from tests.harness.counter import Skip
 from tests.harness.fetching import one_at_a_time
+from tools.dev.dist import raft
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 FOLDER = os.path.join(ROOT, "build", "previous")
@@ -13,7 +14,7 @@ FOLDER = os.path.join(ROOT, "build", "previous")
 @one_at_a_time
 def build(folder: str, preset: str, target: str) -> str:
     """Through ccache, so that a new checkout does not compile the old releases again. Returns the program's path."""
-    env = dict(os.environ)
+    env = os.environ | raft.environment()
     if folder != ROOT and shutil.which("ccache"):  # older commits do not look for it themselves
         env.update(CMAKE_C_COMPILER_LAUNCHER="ccache", CCACHE_BASEDIR=folder, CCACHE_NOHASHDIR="1", CCACHE_DEPEND="1")
     done = subprocess.run([os.path.join(folder, "tools", "build.sh"), preset, target], env=env, capture_output=True, text=True,

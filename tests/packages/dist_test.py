@@ -22,7 +22,7 @@ from tests.harness import conda, past_program
 from tests.harness.counter import Counter, NeedsPrivilege, choose, equal, true
 from tests.harness.tls_server import TlsServer
 from tests.packages.dist_world import BUILD_SECONDS, ROOT, Dist, ServerOf, check_it_stores, check_objects, run, write_objects
-from tools.dev.dist import packages
+from tools.dev.dist import packages, sources
 from tools.dev.dist.libraries import Component
 from tools.dev.dist.program import Program
 
@@ -132,6 +132,9 @@ def deb_on_debian_13(dist):
 
 def released_deb(commit, script, *arguments):
     released = Path(past_program.program_of(commit)).parents[2]
+    packer = released / "tools" / "dist" / "program.py"  # it expects libraft's licence in a package that Debian 12 lacks
+    if packer.exists():
+        packer.write_text(packer.read_text().replace("/usr/share/doc/libraft-dev", str(sources.fetch("raft")[0] / "debian")))
     return released / run(released / "tools" / script, *arguments, cwd=released).strip()
 
 

@@ -1,5 +1,6 @@
 /*
- * `cairn version`. The build defines CAIRN_LINKED_IN and CAIRN_SHARED as "NAME VERSION,..." (tools/dev/cmake/library_versions.cmake).
+ * `cairn version`. The build defines CAIRN_LINKED_IN and CAIRN_SHARED as "NAME VERSION,...", and CAIRN_LEFT_OUT as
+ * "NAME OPTION,..." (tools/dev/cmake/library_versions.cmake).
  */
 #include "common/base/build_id.h"
 #include "common/base/level.h"
@@ -9,6 +10,7 @@
 
 #include <gnu/libc-version.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #define NAME_COLUMNS 16
@@ -40,12 +42,15 @@ int version_command(const struct command_call *call)
     (void)printf("commit %s\nformat level %u\n", commit[0] != '\0' ? commit : "unknown", level_ours());
     built_with_print("Linked in", slice_str(CAIRN_LINKED_IN));
     built_with_print("Built against these shared libraries", slice_str(CAIRN_SHARED));
+    built_with_print("Built without", slice_str(CAIRN_LEFT_OUT));
     (void)printf("\nOn this machine:\n");
     found_print("glibc", gnu_get_libc_version());
     const struct system_ca ca = system_ca_find();
     found_print("CA certificates", ca.is_custom || access(ca.bundle, R_OK) == 0 ? ca.bundle : NULL);
     for (enum library_kind kind = 0; kind < LIBRARY_KIND_COUNT; kind++) {
-        found_print(library_purpose(kind), library_installed_file(kind));
+        if (strstr(CAIRN_LEFT_OUT, library_purpose(kind)) == NULL) {
+            found_print(library_purpose(kind), library_installed_file(kind));
+        }
     }
     return 0;
 }

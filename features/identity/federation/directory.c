@@ -46,7 +46,7 @@ static void library_begin(void)
     (void)lib.ldap_get_option(NULL, LDAP_OPT_PROTOCOL_VERSION, &version);
 }
 
-/* ---- names and filters ---- */
+/* ---- names and settings ---- */
 
 enum errc directory_name_normalize(const char *dn, struct enc *out, struct error *e)
 {
@@ -62,20 +62,6 @@ enum errc directory_name_normalize(const char *dn, struct enc *out, struct error
     }
     lib.ldap_memfree(normal);
     return ok ? ERRC_OK : error_set(e, ERRC_INVALID, "'%.100s' is not a distinguished name like cn=staff,dc=example,dc=org", dn);
-}
-
-void directory_filter_fill(const char *pattern, const char *user, const char *dn, struct enc *out)
-{
-    for (const char *at = pattern; *at != '\0'; at++) {
-        if (at[0] != '%' || (at[1] != 's' && at[1] != 'd')) {
-            enc_u8(out, (uint8_t)*at);
-            continue;
-        }
-        for (const char *value = *++at == 's' ? user : dn; *value != '\0'; value++) {
-            enc_format(out, isalnum((unsigned char)*value) ? "%c" : "\\%02x", (unsigned char)*value);
-        }
-    }
-    enc_u8(out, 0);
 }
 
 static enum errc bases_check(const char *bases, struct error *e)

@@ -101,6 +101,9 @@ static enum errc url_take(const struct target_kind *kind, struct target_config *
 enum errc target_config_read(const struct target_kind *kind, json_t *settings, struct target_config *ret, struct error *e)
 {
     *ret = (struct target_config){ .settings = json_incref(settings), .hold = mem_zalloc(sizeof(*ret->hold)) };
+    if (kind->refusal != NULL) {
+        return error_set(e, ERRC_UNSUPPORTED, "%s", kind->refusal);
+    }
     enum errc rc = settings_check(kind, settings, e);
     if (rc != ERRC_OK) {
         return rc;

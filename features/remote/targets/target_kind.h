@@ -26,6 +26,7 @@ struct target_setting {
 
 struct target_kind {
     const char *name;
+    const char *refusal;                   /* this build leaves the kind out, and sets nothing below; otherwise NULL */
     const char *schemes;                   /* of its URLs: "http|https" */
     const char *example;
     bool needs_path;

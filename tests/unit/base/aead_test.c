@@ -6,7 +6,7 @@
 #include "common/base/crypto/aead.h"
 #include "common/base/crypto/aead_parts.h"
 
-#ifdef __x86_64__
+#ifdef CAIRN_IPSEC_MB
 #include <intel-ipsec-mb.h>
 #endif
 
@@ -27,7 +27,7 @@ static void the_library_in_use_computes_gcm(void **state)
     assert_memory_equal(tag, "\xd0\xd1\xc8\xa7\x99\x99\x6b\xf0\x26\x5b\x98\xb5\xd4\x8a\xb9\x19", sizeof(tag));
 }
 
-#ifdef __x86_64__
+#ifdef CAIRN_IPSEC_MB
 static aes_gcm_enc_dec_update_t sound_update;
 
 static void faulty_update(const struct gcm_key_data *key, struct gcm_context_data *message, uint8_t *out, const uint8_t *in, uint64_t len)
@@ -60,7 +60,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_library_in_use_computes_gcm),
-#ifdef __x86_64__
+#ifdef CAIRN_IPSEC_MB
         cmocka_unit_test(a_library_that_differs_is_not_used),
 #endif
     };

@@ -6,6 +6,7 @@
 #include "common/io/timed_socket.h"
 #include "features/identity/federation/directory.h"
 #include "tests/lib/interrupter.h"
+#include "tests/lib/not_run.h"
 #include "tests/lib/waiting.h"
 #include "tests/lib/wire_raw.h"
 #include "tools/cli/beacon.h"
@@ -130,6 +131,9 @@ static void a_slow_beacon_is_heard(void **state)
 
 static void assert_directory_times_out(const char *scheme, const char *answer)
 {
+#ifdef CAIRN_WITHOUT_LDAP
+    not_run("this build has no LDAP");
+#endif
     const struct provider provider = { .type = PROVIDER_LDAP,
                                        .json = json_pack("{s:{s:s,s:s}}", "settings", "timeout", "1", "tls", "none") };
     struct error e = ERROR_INIT;

@@ -1,10 +1,12 @@
 #!/usr/bin/env -S PYTHONPATH=. python3 -B
 """docs/internals/assumptions.md: each test that it names is there, and the versions that it was read in are those that are installed. Another
 version is no failure: it is said, and somebody has to look."""
+import os
 import re
 import subprocess
 
 from tools.dev.check import tree
+from tools.dev.dist import raft
 
 PAGE = "docs/internals/assumptions.md"
 HEADING = re.compile(r"^## .*: (\S+) (\d[\w., ]*)$", re.M)
@@ -12,7 +14,8 @@ HEADING = re.compile(r"^## .*: (\S+) (\d[\w., ]*)$", re.M)
 
 def installed(package: str) -> str:
     """By pkg-config; empty where it is not there."""
-    done = subprocess.run(["pkg-config", "--modversion", package], capture_output=True, text=True, check=False)
+    done = subprocess.run(["pkg-config", "--modversion", package], capture_output=True, text=True, check=False,
+                          env=os.environ | raft.environment())
     return done.stdout.strip()
 
 

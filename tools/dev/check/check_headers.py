@@ -8,7 +8,7 @@ from pathlib import Path
 from tools.dev.check import tree
 from tools.dev.lint import content_cache
 
-PACKAGES = ["libuv", "jansson", "libcurl", "libxml-2.0", "raft", "libisal", "rocksdb", "openssl"]
+PACKAGES = ["libuv", "jansson", "libcurl", "libxml-2.0", "libisal", "rocksdb", "openssl"]
 
 
 def cache_key(path):

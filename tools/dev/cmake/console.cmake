@@ -11,5 +11,6 @@ if(CAIRN_CONSOLE)
                        COMMAND ${console_source}/install.sh build node build.mjs ${console_output} VERBATIM)
     target_sources(cairn PRIVATE ${console_output}/console_assets.c)
 else()
+    list(APPEND CAIRN_LEFT_OUT "console -DCAIRN_CONSOLE=OFF")
     file(REMOVE ${console_output}/libraries.json) # tools/dev/dist would list the libraries of an earlier build
 endif()

@@ -1,5 +1,6 @@
-# Hands the lists of "NAME VERSION" in CAIRN_LINKED_IN and CAIRN_SHARED to the few files that need them.
-foreach(libraries CAIRN_LINKED_IN CAIRN_SHARED)
+# Hands the lists of "NAME VERSION" in CAIRN_LINKED_IN and CAIRN_SHARED, and of "NAME OPTION" in CAIRN_LEFT_OUT, to the few files that
+# need them.
+foreach(libraries CAIRN_LINKED_IN CAIRN_SHARED CAIRN_LEFT_OUT)
     list(SORT ${libraries})
     list(JOIN ${libraries} "," text)
     set_property(SOURCE tools/cli/version_verb.c APPEND PROPERTY COMPILE_DEFINITIONS ${libraries}="${text}")

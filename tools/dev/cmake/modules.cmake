@@ -9,9 +9,9 @@ list(SORT module_folders ORDER DESCENDING) # a folder takes its files before its
 
 # Every module compiles with all of these. The map says which files may include their headers.
 set(CAIRN_LIBRARIES
-    PkgConfig::ARCHIVE PkgConfig::ARGON2 PkgConfig::CURL PkgConfig::H2O PkgConfig::HIREDIS PkgConfig::ICU PkgConfig::ISAL
+    PkgConfig::ARCHIVE PkgConfig::ARGON2 PkgConfig::CURL PkgConfig::H2O PkgConfig::ICU PkgConfig::ISAL
     PkgConfig::JANSSON PkgConfig::MINIZIP PkgConfig::NCURSES PkgConfig::RAFT PkgConfig::ROCKSDB PkgConfig::UV PkgConfig::XXHASH
-    PkgConfig::YAML PkgConfig::ZSTD LibXml2::LibXml2 OpenSSL::SSL OpenSSL::Crypto Threads::Threads ipsec_mb target_headers
+    PkgConfig::YAML PkgConfig::ZSTD LibXml2::LibXml2 OpenSSL::SSL OpenSSL::Crypto Threads::Threads hiredis ipsec_mb target_headers
     ${CMAKE_DL_LIBS})
 
 set(CAIRN_MODULES "")

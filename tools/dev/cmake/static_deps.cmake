@@ -13,10 +13,10 @@ target_link_libraries(static_libraries INTERFACE $<TARGET_OBJECTS:stand_ins> "$<
 # Some assembler files do not say that they need no executable stack, which the systemd units forbid.
 add_link_options(-static-libgcc LINKER:--exclude-libs,ALL,--gc-sections,-z,noexecstack,-z,text)
 
-foreach(name OpenSSL::Crypto OpenSSL::SSL LibXml2::LibXml2 ipsec_mb target_headers)
+foreach(name OpenSSL::Crypto OpenSSL::SSL LibXml2::LibXml2 hiredis ipsec_mb target_headers)
     add_library(${name} ALIAS static_libraries)
 endforeach()
-foreach(name ARCHIVE ARGON2 CURL HIREDIS ICU ISAL JANSSON MINIZIP NCURSES RAFT ROCKSDB UV XXHASH YAML ZSTD)
+foreach(name ARCHIVE ARGON2 CURL ICU ISAL JANSSON MINIZIP NCURSES RAFT ROCKSDB UV XXHASH YAML ZSTD)
     add_library(PkgConfig::${name} ALIAS static_libraries)
 endforeach()
 include(tools/dev/cmake/h2o.cmake)

@@ -36,7 +36,7 @@ def source_entry(suite: str) -> str:
     """The machine's own entry for Debian, or for its security archive, rewritten for another suite."""
     suffix = "-security" if suite.endswith("-security") else ""
     try:
-        entry = run(ROOT / "tools/dev/backports_source.sh", "/etc/apt", host_release() + suffix, suite)
+        entry = run(ROOT / "tools/dev/apt_source.sh", "/etc/apt", host_release() + suffix, suite)
     except DistError:
         if not suffix:
             raise

@@ -2,10 +2,12 @@
 """Makes Cairn's packages, and prints the path of each file. The Makefile installs what this needs; see docs/reference/install.md.
 
     tools/dev/dist/dist.py all [ARCHITECTURE...]      the self-contained program in every form, in build/dist (amd64 and arm64 by default)
+    tools/dev/dist/dist.py program                    only that program, for this machine
     tools/dev/dist/dist.py deb                        build/release/cairn as a package for this Debian release, in build/deb
     tools/dev/dist/dist.py image                      build/release/cairn as an image, in build/image; its files stay in build/image/rootfs
     tools/dev/dist/dist.py cosi ARCHITECTURE FOLDER   the files in FOLDER as the image of the COSI driver, beside FOLDER
     tools/dev/dist/dist.py h2o                        only fetch the source of h2o, for tools/dev/cmake/h2o.cmake
+    tools/dev/dist/dist.py raft                       only build libraft in build/libraft, for tools/dev/cmake/raft.cmake
 
 CAIRN_REVISION is the revision of the .deb and .rpm, 1 by default.
 """
@@ -14,22 +16,18 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tools.dev.dist import image_root, notices, oci, packages, program, sources
-from tools.dev.dist.debian_archive import host_release
+from tools.dev.dist import image_root, notices, oci, packages, program, raft, sources
 from tools.dev.dist.libraries import PROCESSORS
 from tools.dev.dist.steps import BUILD, ROOT, DistError, file_digest, fresh_folder, revision, say, version, write
 
 
 def make_all(architectures: list[str], work: Path) -> list[Path]:
     """build/dist is replaced only when everything has been made."""
-    if unknown := set(architectures) - set(PROCESSORS):
-        raise DistError(f"cannot build for {', '.join(sorted(unknown))}: the architectures are {' and '.join(PROCESSORS)}")
-    if host_release() != program.DIST_RELEASE:
-        raise DistError("the self-contained program is built on Debian 12 only (docs/reference/install.md)")
+    libraries = {architecture: program.libraries_for(architecture) for architecture in architectures}
     out = fresh_folder(work / "out")
     roots = {architecture: work / architecture for architecture in architectures}
     for architecture, root in roots.items():
-        built = program.build_self_contained(architecture)
+        built = program.build_self_contained(libraries[architecture])
         say(f"packing {architecture}")
         for pack in (packages.make_tarball, packages.make_deb, packages.make_rpm):
             pack(built, fresh_folder(work / "step"), out)
@@ -53,6 +51,8 @@ def make(arguments: list[str], work: Path) -> list[Path]:
     match arguments:
         case ["all", *architectures]:
             return make_all(architectures or list(PROCESSORS), work)
+        case ["program"]:
+            return [program.build_to_try()]
         case ["deb"]:
             return [packages.make_deb(program.of_this_machine(), work, fresh_folder(BUILD / "deb"))]
         case ["image"]:
@@ -64,6 +64,8 @@ def make(arguments: list[str], work: Path) -> list[Path]:
             return [target]
         case ["h2o"]:
             return [sources.fetch("h2o")[0]]
+        case ["raft"]:
+            return [raft.install()]
     sys.exit(__doc__)
 
 

@@ -7,7 +7,7 @@ import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
-from tools.dev.dist import sources
+from tools.dev.dist import raft, sources
 from tools.dev.dist.debian_archive import Archive, Package
 from tools.dev.dist.steps import ROOT, DistError, file_digest, fresh_folder, run, say, write
 
@@ -70,6 +70,10 @@ class Component:
     debian: int = sources.DEBIAN
 
 
+def recipe() -> str:
+    return " ".join(file_digest(Path(__file__).with_name(name)) for name in ("libraries.py", "raft.py", "sources.py"))
+
+
 class Libraries:
     """tools/dev/cmake/static_deps.cmake reads the folder: usr/include, every archive in lib, and the list in components."""
 
@@ -83,6 +87,11 @@ class Libraries:
         return ["-G", "Ninja", "-DCMAKE_SYSTEM_NAME=Linux", f"-DCMAKE_SYSTEM_PROCESSOR={self.processor}",
                 f"-DCMAKE_C_COMPILER={self.triplet}-gcc", "-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_C_FLAGS_RELEASE=-O2 -DNDEBUG"]
 
+    def are_built(self) -> bool:
+        """By this recipe, though Debian may have newer versions by now."""
+        stamp = self.folder / "inputs"
+        return stamp.exists() and stamp.read_text().endswith(recipe())
+
     def update(self) -> list[Component]:
         """Makes the folder again if Debian has a newer version of anything in it, or this recipe has changed."""
         names = [name for package in self.wanted for name in (package.name, package.copyright_package) if name]
@@ -90,12 +99,12 @@ class Libraries:
         packages += Archive(sources.SUITES[12], self.architecture).download(HEADER_PACKAGES)
         components = self._components(packages)
         inputs = "\n".join([*(package.path.name for package in packages), *(component.version for component in components),
-                            file_digest(Path(__file__))])
+                            recipe()])
         stamp = self.folder / "inputs"
         if not stamp.exists() or stamp.read_text() != inputs:
             say(f"building the libraries for {self.architecture}")
             self._unpack(packages)
-            self._build_raft()
+            raft.build(self.folder / "lib", self.folder / "usr/include", C_FLAGS, f"--host={self.triplet}")
             self._build_isal()
             self._build_curl()
             write(self.folder / "components", "".join(f"{component.name} {component.version}\n" for component in components))
@@ -130,17 +139,6 @@ class Libraries:
             renames += [f"--redefine-sym=__isoc23_{function}={older}" for function, older in C23_FUNCTIONS.items()]
             [archive] = (self.folder / "usr/lib").rglob(f"lib{name}.a")
             run(f"{self.triplet}-objcopy", *renames, archive, self.folder / "lib" / archive.name)
-
-    def _build_raft(self) -> None:
-        """Only its core: Cairn does the I/O itself."""
-        work = self.folder / "raft"
-        shutil.copytree(sources.fetch("raft")[0], work)
-        run("autoreconf", "--install", cwd=work)
-        run(work / "configure", f"--host={self.triplet}", "--disable-shared", "--disable-uv", "--disable-fixture", "--without-lz4",
-            f"CFLAGS=-O2 {C_FLAGS}", cwd=work)
-        run("make", f"-j{os.cpu_count()}", "libraft.la", cwd=work)
-        shutil.copy(work / ".libs/libraft.a", self.folder / "lib")
-        shutil.copy(work / "include/raft.h", self.folder / "usr/include")
 
     def _build_isal(self) -> None:
         work, archive = self.folder / "isal", self.folder / "lib/libisal.a"

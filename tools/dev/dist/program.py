@@ -4,7 +4,7 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from tools.dev.dist import notices, sources
+from tools.dev.dist import notices, raft, sources
 from tools.dev.dist.debian_archive import host_architecture, host_release
 from tools.dev.dist.libraries import PROCESSORS, Component, Libraries
 from tools.dev.dist.steps import BUILD, ROOT, DistError, run, say, version
@@ -38,7 +38,8 @@ class Program:
             notices.write_licences(documents, {component.name: component.copyright_file for component in self.components})
             notices.write_sbom(documents / "sbom.cdx.json", self.architecture, self.components)
             return
-        copyright_files = {"raft": Path("/usr/share/doc/libraft-dev/copyright")}
+        is_raft_ours = f"={raft.PREFIX}/" in (self.build_folder / "CMakeCache.txt").read_text()
+        copyright_files = {"raft": (sources.FOLDER / "raft/debian" if is_raft_ours else Path("/usr/share/doc/libraft-dev")) / "copyright"}
         copyright_files |= {library.name: library.copyright_file for library in notices.console_libraries(self.build_folder)}
         if (self.build_folder / "libh2o_parts.a").exists():
             copyright_files["h2o"] = sources.FOLDER / "h2o/debian/copyright"
@@ -71,9 +72,17 @@ def check_symbols_are_unique(archives: list[Path], nm: str) -> None:
         raise DistError(f"defined twice: {'; '.join(clashes)}. Rename ours, or extend RENAMED_SYMBOLS in tools/dev/dist/libraries.py")
 
 
-def build_self_contained(architecture: str) -> Program:
-    libraries = Libraries(DIST_WORK / architecture / "libraries", architecture)
-    components = libraries.update()
+def libraries_for(architecture: str) -> Libraries:
+    if architecture not in PROCESSORS:
+        raise DistError(f"cannot build for {architecture}: the architectures are {' and '.join(PROCESSORS)}")
+    if host_release() != DIST_RELEASE:
+        raise DistError("the self-contained program is built on Debian 12 only; elsewhere, 'make dist' uses a container")
+    return Libraries(DIST_WORK / architecture / "libraries", architecture)
+
+
+def build_against(libraries: Libraries) -> Path:
+    """Returns the build folder."""
+    architecture = libraries.architecture
     folder = DIST_WORK / architecture / "program"
     options = [*libraries.cmake_options(), f"-DCAIRN_STATIC_LIBRARIES={libraries.folder}"]
     if architecture != host_architecture():
@@ -85,4 +94,19 @@ def build_self_contained(architecture: str) -> Program:
     run("ninja", "-C", folder, "-t", "cleandead")  # the archive of a former module would repeat the symbols of a current one
     check_symbols_are_unique([*folder.glob("*.a"), *libraries.folder.glob("lib/*.a")], f"{libraries.triplet}-nm")
     check_needs_only_glibc(folder / "cairn")
-    return Program(folder, architecture, DIST_RELEASE, components + notices.console_libraries(folder))
+    return folder
+
+
+def build_self_contained(libraries: Libraries) -> Program:
+    components = libraries.update()
+    folder = build_against(libraries)
+    return Program(folder, libraries.architecture, DIST_RELEASE, components + notices.console_libraries(folder))
+
+
+def build_to_try() -> Path:
+    """The self-contained program for this machine. Only the first run needs the network, so its libraries may be out of date."""
+    libraries = libraries_for(host_architecture())
+    if not libraries.are_built():
+        say("downloading the libraries; the first build takes several minutes on two cores")
+        libraries.update()
+    return build_against(libraries) / "cairn"

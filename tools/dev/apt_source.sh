@@ -1,7 +1,7 @@
 #!/bin/sh
 # Derive an apt source of another suite from the machine's own Debian entry, and print it (deb822).
 #
-#   tools/dev/backports_source.sh APT-DIR CODENAME SUITE        e.g.  /etc/apt bookworm bookworm-backports
+#   tools/dev/apt_source.sh APT-DIR CODENAME SUITE        e.g.  /etc/apt bookworm trixie
 #
 # The first enabled binary entry whose suites name CODENAME (or "stable") gives mirror, keys and options; deb822
 # (.sources) and one-line (.list) files are understood; security archives and other releases are passed over. What the

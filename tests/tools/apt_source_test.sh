@@ -3,7 +3,7 @@
 # Method: sample folders; the whole output is compared. Prints one line a case, as the other suites do.
 set -u
 here=$(cd "$(dirname "$0")/../.." && pwd)
-derive=$here/tools/dev/backports_source.sh
+derive=$here/tools/dev/apt_source.sh
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 passed=0
@@ -13,13 +13,13 @@ begin() { rm -rf "$work/apt"; mkdir -p "$work/apt/sources.list.d"; }
 
 expect() { # name [codename suite]; the expected text on standard input
     wanted=$(cat)
-    got=$("$derive" "$work/apt" "${2:-bookworm}" "${3:-bookworm-backports}" 2>/dev/null) || got=none
+    got=$("$derive" "$work/apt" "${2:-bookworm}" "${3:-trixie}" 2>/dev/null) || got=none
     if [ "$got" = "$wanted" ]; then
         passed=$((passed + 1))
-        echo "ok backports-source: $1"
+        echo "ok apt-source: $1"
     else
         failed=$((failed + 1))
-        printf 'FAILED backports-source: %s\n  wanted: %s\n  got: %s\n' "$1" "$wanted" "$got"
+        printf 'FAILED apt-source: %s\n  wanted: %s\n  got: %s\n' "$1" "$wanted" "$got"
     fi
 }
 
@@ -43,7 +43,7 @@ X
 expect "deb822, security first" <<'X'
 Types: deb
 URIs: http://mirror.example/debian
-Suites: bookworm-backports
+Suites: trixie
 Components: main
 Check-Valid-Until: no
 Signed-By: /keys/debian.gpg
@@ -64,7 +64,7 @@ X
 expect "deb822, a key inside, suite stable" <<'X'
 Types: deb
 URIs: http://mirror.example/debian
-Suites: bookworm-backports
+Suites: trixie
 Components: main
 Signed-By:
  -----BEGIN PGP PUBLIC KEY BLOCK-----
@@ -83,7 +83,7 @@ X
 expect "one line with options" <<'X'
 Types: deb
 URIs: http://mirror.example/debian
-Suites: bookworm-backports
+Suites: trixie
 Components: main
 Architectures: amd64 arm64
 Signed-By: /keys/debian.gpg
@@ -98,7 +98,7 @@ X
 expect "one line without options, in a folder" <<'X'
 Types: deb
 URIs: http://mirror.example/debian
-Suites: bookworm-backports
+Suites: trixie
 Components: main
 X
 
@@ -132,5 +132,5 @@ Suites: bookworm-security
 Components: main
 X
 
-echo "suite backports-source: $passed passed, $failed failed, 0 skipped"
+echo "suite apt-source: $passed passed, $failed failed, 0 skipped"
 [ "$failed" -eq 0 ]
