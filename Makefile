@@ -20,9 +20,13 @@ AGAIN :=
 RESUME :=
 record_options = $(if $(filter-out 0,$(LIST)),--list) $(if $(filter-out 0,$(EXACT)),--exact) $(if $(filter-out 0,$(AGAIN)),--again)
 
+# Debian 12 and 13 get the packages that Cairn needs. Any other system keeps them in a container.
+debian_release := $(shell tools/dev/debian_release.sh)
+run_tests = $(if $(debian_release),,tools/dev/container.sh test )tests/run.sh
+
 include tests/bench/benchmarks.mk tests/shortcuts.mk
 
-.PHONY: help deps build serve cluster install uninstall test test-changed test-full lint ci check unit tsan fuzz fmt bench dist deb \
+.PHONY: help deps build program serve cluster install uninstall test test-changed test-full lint ci check unit tsan fuzz fmt bench dist deb \
     explore coverage docs image clean cosi-image
 
 .NOTPARALLEL: # deps must end before build begins; ninja uses every core
@@ -36,11 +40,18 @@ deps: ## install the Debian packages that building needs (says which)
 build: ## build build/release/cairn; installs nothing
 	@tools/dev/build.sh release cairn
 
-serve: deps build ## deps, build, start an S3 server on six directories under ./data
+ifneq ($(debian_release),)
+program: deps build
+else
+program:
+	@built=$$(tools/dev/container.sh program tools/dev/dist/dist.py program); install "$$built" build/release/cairn
+endif
+
+serve: program ## deps and build (outside Debian, in a container), then start an S3 server on six directories under ./data
 	@mkdir -p $(DISKS)
 	@exec build/release/cairn server $(DISKS)
 
-cluster: deps build ## deps, build, start a cluster on loopback: 3 voters, 6 nodes of 2 disks, 2 gateways in 3 zones
+cluster: program ## likewise, but start a cluster on loopback: 3 voters, 6 nodes of 2 disks, 2 gateways in 3 zones
 	@deploy/local-cluster up
 
 install: $(if $(DESTDIR),,deps) build ## install the program, manual, completions and units in PREFIX=/usr/local; deps first, unless DESTDIR is set
@@ -50,16 +61,16 @@ uninstall: ## remove them from PREFIX; configuration and data stay
 	@tools/dev/uninstall.sh "$(install_prefix)"
 
 test: ## run the main tests, or some suites of tests/suites.toml: SUITE="s3 cluster"
-	@exec tests/run.sh $(if $(SUITE),--suites $(SUITE),quick)
+	@exec $(run_tests) $(if $(SUITE),--suites $(SUITE),quick)
 
 test-changed: ## run the suites that cover your changes, the most relevant first: MINUTES=20, BASE=commit; LIST=1 only names them
-	@exec tests/run.sh changed $(if $(MINUTES),--minutes=$(MINUTES)) $(if $(BASE),'--base=$(BASE)') $(record_options)
+	@exec $(run_tests) changed $(if $(MINUTES),--minutes=$(MINUTES)) $(if $(BASE),'--base=$(BASE)') $(record_options)
 
 test-full: ## run or resume all tests (hours), or PART=short, long or release, or groups: PART="core servers"; LIST=1 only shows the recorded results
-	@exec tests/run.sh $(PART) $(record_options)
+	@exec $(run_tests) $(PART) $(record_options)
 
 lint: ## run the linters, the checks and the tests of the test runner
-	@exec tests/run.sh lint
+	@exec $(run_tests) lint
 
 ci: ## run what CI runs
 	@exec .ci/run
@@ -98,8 +109,12 @@ bench: ## run a benchmark, with its report in build/bench-reports: NAME=peers; N
 	@$(MAKE) --no-print-directory $(if $(filter bench-$(NAME),$(benchmarks)),bench-$(NAME),bench-unknown)
 
 dist: ## build/dist: tarball, .deb, .rpm and image for any Linux with glibc 2.34: ARCHITECTURES="amd64 arm64", CAIRN_REVISION=1
+ifeq ($(debian_release),bookworm)
 	@tools/dev/install.sh dist image
 	@tools/dev/dist/dist.py all $(ARCHITECTURES)
+else
+	@tools/dev/container.sh dist make dist ARCHITECTURES="$(ARCHITECTURES)"
+endif
 
 deb: build ## this machine's build as a package for its Debian release, in build/deb
 	@tools/dev/dist/dist.py deb

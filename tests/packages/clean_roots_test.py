@@ -4,6 +4,7 @@
     tests/packages/clean_roots_test.py [--list | CASE...]
 
 mmdebstrap makes the system. It shares only this machine's network, Debian mirror and CA certificates, and no cache.
+The case another_system is a mock: a Debian 13 with rootless podman whose os-release says Fedora. mmdebstrap also makes its base image.
 """
 import os
 import re
@@ -22,7 +23,6 @@ from tests.harness.waiting import until
 from tests.packages.dist_world import BUILD_SECONDS, run
 from tools.dev.dist.debian_archive import source_entry
 
-RELEASES = {"debian_12": "bookworm", "debian_13": "trixie"}
 USER, HOME = "reader", "/srv/reader"
 CERTIFICATES = "/etc/host-ca.pem"
 ENVIRONMENT = {"HOME": HOME, "USER": USER, "LANG": "C.UTF-8", "PATH": "/usr/local/bin:/usr/bin:/bin",  # an ordinary user has no sbin
@@ -31,18 +31,40 @@ ENVIRONMENT = {"HOME": HOME, "USER": USER, "LANG": "C.UTF-8", "PATH": "/usr/loca
 ENTER = """mount --bind "$0" "$0" && cd "$0" && mount -t proc proc proc && mount --rbind /dev dev && mount --rbind /sys sys &&
 pivot_root . mnt && umount --lazy /mnt && exec "$@" """
 MAKE_TEST_SECONDS = 7 * 60
+ENGINE_SETTINGS = """[containers]
+netns = "host"
+default_ulimits = []
+[engine]
+runtime = "runc"
+cgroup_manager = "cgroupfs"
+events_logger = "file"
+"""
 
 
-def make_system(root, release):
+def bootstrap(root, release, *options):
     sources = root.with_name("debian.sources")
     sources.write_text("\n".join(map(source_entry, (release, f"{release}-security"))))
-    run("mmdebstrap", "--variant=minbase", "--include=git,make,sudo", "--dpkgopt=force-unsafe-io",
+    run("mmdebstrap", "--variant=minbase", *options, "--dpkgopt=force-unsafe-io",
         f"--customize-hook=upload {ssl.get_default_verify_paths().cafile} {CERTIFICATES}", release, root, sources, timeout=BUILD_SECONDS)
+
+
+def make_debian(root, release, packages="git,make,sudo"):
+    bootstrap(root, release, f"--include={packages}")
     (root / "etc/hosts").write_text(f"{Path('/etc/hosts').read_text()}\n127.0.1.1 {os.uname().nodename}\n")
     (root / "etc/sudoers.d" / USER).write_text(f"{USER} ALL=(ALL) NOPASSWD: ALL\n")
     run("chroot", root, "useradd", "--create-home", "--home-dir", HOME, USER)
     run("git", "clone", "--depth=1", ROOT.as_uri(), f"{root}{HOME}/cairn")
     run("chroot", root, "chown", "--recursive", f"{USER}:", HOME)
+
+
+def make_another_system(root):
+    make_debian(root, "trixie", "git,make,sudo,podman,runc,uidmap,ca-certificates")
+    (root / "etc/os-release").unlink()
+    (root / "etc/os-release").write_text('ID=fedora\nPRETTY_NAME="Fedora Linux 42"\n')
+    (root / "etc/containers/containers.conf").write_text(ENGINE_SETTINGS)
+    bootstrap(root / "tmp/base.tar", "bookworm")
+    trust = " ".join(f"'--change=ENV {name}={CERTIFICATES}'" for name in ("NODE_EXTRA_CA_CERTS", "PIP_CERT"))
+    run(*typed(root, f"podman import {trust} /tmp/base.tar debian:12"))
 
 
 def typed(root, script):
@@ -81,24 +103,38 @@ def make_test_passes(root):
     latency.expect("make test", seconds, MAKE_TEST_SECONDS)
 
 
-def both_commands_pass(release):
+def end_processes(root):
+    """Rootless podman leaves a process that holds its namespaces."""
+    for path in root.glob("tmp/*/libpod/tmp/pause.pid"):
+        os.kill(int(path.read_text()), signal.SIGKILL)
+
+
+def both_commands_pass(make_system):
     if os.geteuid() != 0 or subprocess.run(["unshare", "--mount", "true"], check=False).returncode != 0:
         raise NeedsPrivilege("only root can install packages in another root")
     folder = scratch.make("cairn-roots-")
-    root = Path(folder, release)
+    root = Path(folder, "root")
     try:
-        make_system(root, release)
+        make_system(root)
         make_serve_stores_a_file(root)
         make_test_passes(root)
-        equal(run(*typed(root, f"find {shlex.quote(HOME)} ! -user {USER}; git status --porcelain")), "", "foreign and untracked files")
+        run(*typed(root, "build/release/cairn version"))  # the tests have not replaced it with one that needs other libraries
+        foreign = f"find {shlex.quote(HOME)} -path '*/.local/share/containers' -prune -o ! -user {USER} -print"
+        equal(run(*typed(root, f"{foreign}; git status --porcelain")), "", "foreign and untracked files")
+        equal(run(*typed(root, "grep -rl backports /etc/apt || true")), "", "apt sources of backports")
     finally:
+        end_processes(root)
         scratch.remove(folder)
+
+
+SYSTEMS = {"debian_12": lambda root: make_debian(root, "bookworm"), "debian_13": lambda root: make_debian(root, "trixie"),
+           "another_system": make_another_system}
 
 
 def main():
     counter = Counter("clean_roots")
-    for name in choose(RELEASES, sys.argv[1:]):
-        counter.case(name, both_commands_pass, RELEASES[name])
+    for name in choose(SYSTEMS, sys.argv[1:]):
+        counter.case(name, both_commands_pass, SYSTEMS[name])
     counter.finish()
 
 

@@ -6,6 +6,7 @@
 import hashlib
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -15,7 +16,7 @@ from tests.harness.counter import Counter, choose, equal, true
 from tests.harness.paths import binary
 from tests.harness.tls_server import TlsServer
 from tests.packages.dist_world import ROOT, run
-from tools.dev.dist import program, sources
+from tools.dev.dist import program, raft, sources
 from tools.dev.dist.steps import DistError
 
 
@@ -66,14 +67,55 @@ def only_a_real_installation_runs_apt(folder):
     true("tools/dev/install.sh" not in make("--dry-run", "install", f"DESTDIR={folder}").stdout, "a staged installation runs apt")
 
 
-def another_system_is_told_the_way(folder):
-    """A mock of Fedora: its os-release, and a dpkg-query that knows no package. apt-get is a mock that fails."""
+def mock_fedora(folder, **scripts):
+    """Returns the variables of a system with Fedora's os-release, the user 1234:567, basic tools, and these scripts as its commands."""
+    folder.mkdir(exist_ok=True)
     (folder / "os-release").write_text('ID=fedora\nPRETTY_NAME="Fedora Linux 42"\n')
-    for name in ("dpkg-query", "apt-get", "sudo"):
-        (folder / name).symlink_to("/bin/false")
-    for target in ("serve", "test", "install", "dist"):
-        done = make(target, CAIRN_OS_RELEASE=folder / "os-release", PATH=f"{folder}:{os.environ['PATH']}")
-        true(done.returncode != 0 and re.match(r".*Debian 12.*Fedora Linux 42.*'make dist'", done.stdout), done.stdout)
+    for name in ("make", "awk", "cat", "cut", "dirname", "git", "grep", "mkdir", "realpath", "sha256sum"):
+        (folder / name).symlink_to(shutil.which(name))
+    for name, script in ({"id": '[ "$1" = -u ] && echo 1234 || echo 567'} | scripts).items():
+        (folder / name).write_text(f"#!/bin/sh\n{script}\n")
+        (folder / name).chmod(0o755)
+    return {"CAIRN_OS_RELEASE": folder / "os-release", "PATH": str(folder), "CAIRN_ENGINE": ""}
+
+
+def another_system_is_told_the_way(folder):
+    system = mock_fedora(folder)
+    for target, advice in (("serve", "install podman or docker"), ("test", "install podman or docker"),
+                           ("dist", "install podman or docker"), ("install", "'make dist' gives you a package")):
+        done = make(target, **system)
+        true(done.returncode != 0 and re.fullmatch(rf"cairn: .*{advice}.*\nmake: .*\n", done.stdout), done.stdout)
+
+
+def each_engine_runs_as_the_user(folder):
+    """The engines are mocks, which print how they are told to run the container."""
+    def engine(info):
+        return f'case $1 in info) {info} ;; run) echo "${{0##*/}} ${{AS_ROOT:-plain}} $*" ;; esac'
+
+    sudo, needs_root = 'AS_ROOT=sudo "$@"', engine('[ -n "$AS_ROOT" ] || { echo permission denied >&2; exit 1; }')
+    for number, (scripts, expected) in enumerate((
+            ({"podman": engine("echo true"), "docker": engine(":")}, r"podman plain run --rm --userns=keep-id .* --user 1234:567 "),
+            ({"docker": engine("echo '[name=seccomp]'")}, r"docker plain run --rm --volume .* --user 1234:567 "),
+            ({"docker": engine("echo '[name=seccomp name=rootless]'")}, r"docker plain run --rm --volume .* --user 0:0 "),
+            ({"docker": needs_root, "sudo": sudo}, r"docker sudo run --rm --volume .* --user 1234:567 "),
+            ({"podman": needs_root, "docker": engine(":"), "sudo": sudo}, r"docker plain run "))):
+        done = make("test", "SUITE=s3", **mock_fedora(folder / str(number), **scripts))
+        true(done.returncode == 0 and re.search(rf"{expected}.* tests/run.sh --suites s3\n", done.stdout), done.stdout)
+    done = make("test", **mock_fedora(folder / "broken", docker=needs_root))
+    true(done.returncode != 0 and "'docker info' fails: permission denied" in done.stdout, done.stdout)
+
+
+def a_refused_library_comes_with_its_reason(folder):
+    """The libraries are mocks: descriptions for pkg-config with another version. CMake looks for them in this order."""
+    for module, version, reason in (("libxxhash", "0.7.3", "other checksums"), ("rocksdb", "8.9.1", "full or failing disk"),
+                                    ("rdkafka", "1.9", "has been tested.*-DCAIRN_KAFKA=OFF")):
+        description = folder / f"{module}.pc"
+        description.write_text(f"Name: {module}\nDescription: a mock\nVersion: {version}\n")
+        output = run("sh", "-c", 'cmake -G Ninja -S "$0" -B "$1" 2>&1', ROOT, folder / "build", status=1,
+                     env=os.environ | {"PKG_CONFIG_PATH": str(folder)})
+        true(re.search(f"not {version}: .*{reason}", " ".join(output.split())), output)
+        description.unlink()
+    run("cmake", folder / "build")  # the folder does not remember a refused version
 
 
 def installations_take_turns(folder):
@@ -97,7 +139,8 @@ def version_lists_the_libraries(_folder):
     details = run(binary(), "version", "--verbose")
     true(details.startswith(run(binary(), "version")), details)
     for name in ("rocksdb", "raft"):
-        true(re.search(rf"\n  {name} +{run('pkg-config', '--modversion', name)}", details), details)
+        version = run("pkg-config", "--modversion", name, env=os.environ | raft.environment())
+        true(re.search(rf"\n  {name} +{version}", details), details)
     true(re.search(r"\n  PostgreSQL +libpq.so.5\n", details), details)
 
 
@@ -129,7 +172,7 @@ def an_unportable_link_is_refused(folder):
 
 CASES = (installs_and_uninstalls, only_a_real_installation_runs_apt, another_system_is_told_the_way, warnings_stop_only_developers,
          version_lists_the_libraries, a_variable_names_the_certificates, sources_must_match_their_pins, an_unportable_link_is_refused,
-         installations_take_turns)
+         installations_take_turns, each_engine_runs_as_the_user, a_refused_library_comes_with_its_reason)
 
 
 def main():
