@@ -67,18 +67,55 @@ jobs:
         with:
           persist-credentials: false
       - run: chown --recursive reader .
-      - name: make serve
-        run: |
-          setsid sudo --user=reader make serve >/tmp/serve.log 2>&1 &
-          until grep -q 'serves S3 on' /tmp/serve.log; do
-            kill -0 $! || { cat /tmp/serve.log; exit 1; }
-            sleep 5
-          done
-          kill -TERM -$!
-      - name: make test
-        run: sudo --user=reader env CAIRN_FIRST_SEED=$((0x$(printf %.12s "$GITHUB_SHA"))) make test
+      - run: sudo --user=reader .ci/readme
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
           name: logs-debian-${{ matrix.debian }}
+          path: build/test-logs
+
+  ubuntu:
+    name: The README's commands on Ubuntu, with ${{ matrix.engine }}
+    strategy:
+      fail-fast: false
+      matrix:
+        engine: [docker, podman]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    env:
+      CAIRN_ENGINE: ${{ matrix.engine }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: .ci/readme
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-ubuntu-${{ matrix.engine }}
+          path: build/test-logs
+
+  fedora:
+    name: The README's commands on Fedora, with rootless podman
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      image: fedora:latest
+      options: --privileged --init --volume /home # nested containers cannot keep their layers on an overlay
+    steps:
+      - name: Install what the README asks for, and add a user with sudo
+        run: |
+          dnf install -y git make podman sudo util-linux
+          dnf reinstall -y shadow-utils # the image lacks the capabilities of newuidmap
+          useradd --create-home reader
+          echo 'reader ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/reader
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: chown --recursive reader .
+      - run: sudo --user=reader .ci/readme
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-fedora
           path: build/test-logs
