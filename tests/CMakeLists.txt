@@ -32,6 +32,7 @@ endforeach()
 set(shared_libraries ${CAIRN_LIBRARIES})
 list(REMOVE_ITEM shared_libraries PkgConfig::RAFT) # Debian's archive cannot go into a shared object; that of build/libraft can
 target_link_libraries(cairn_shared PUBLIC ${shared_libraries} ${RAFT_LINK_LIBRARIES})
+target_include_directories(cairn_shared SYSTEM PUBLIC ${RAFT_INCLUDE_DIRS})
 target_link_options(cairn_shared PRIVATE $<TARGET_PROPERTY:cairn_product,INTERFACE_LINK_OPTIONS>)
 
 add_custom_target(unit_tests) # all that ctest runs
