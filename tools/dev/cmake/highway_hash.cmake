@@ -18,6 +18,7 @@ function(highway_hash_add variant)
                                -DFUNCTION=highway_hash_${variant} -I${CMAKE_SOURCE_DIR} -idirafter ${HIGHWAYHASH_HEADERS}
                                -c ${source}.cc -o ${object} VERBATIM)
     target_sources(cairn_features_migration_disks PRIVATE ${object})
+    set(HIGHWAY_HASH_OBJECTS ${HIGHWAY_HASH_OBJECTS} ${object} PARENT_SCOPE)
 endfunction()
 
 highway_hash_add(baseline)
