@@ -12,7 +12,7 @@
 #define SETTING_RESTORE       "restore"       /* whether a salvage has followed it */
 #define SETTING_RESTORE_HOLD   "restore-hold"  /* not empty: the store may be a trial, so its mirror does not resume */
 #define SETTING_KMS_INDEX     "kms-index"     /* every KMS key and alias has the term of its account */
-#define SETTING_MINIO_DRIVES  "minio-drives"  /* the store began on them (docs/formats/minio-disks.md) */
+#define SETTING_MINIO_DRIVES   "minio-drives"  /* the store began on them (docs/formats/minio-disks.md) */
 #define SETTING_MACHINES      "machines"      /* which are to be replaced or removed */
 #define SETTING_RESTORE_RECORD "restore-record"    /* features/backup/restore_record.h */
 #define SETTING_ROOT_ONLY      "restore-root-only" /* not empty: nobody else is served until access has been reviewed */

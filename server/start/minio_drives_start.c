@@ -198,7 +198,8 @@ static void tiers_note(const struct drive_view *view, json_t *record)
 {
     struct enc tiers = ENC_INIT;
     if (system_file_read(view, slice_str("config/tier-config.bin"), &tiers, NULL) != ERRC_NOT_FOUND) {
-        skipped_note(record, "tiers", "all", "objects that MinIO has moved to a tier cannot be read: read them with MinIO, and upload them again");
+        skipped_note(record, "tiers", "all",
+                     "objects that MinIO has moved to a tier cannot be read: read them with MinIO, and upload them again");
     }
     enc_free(&tiers);
 }

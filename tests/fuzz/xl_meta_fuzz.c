@@ -26,7 +26,8 @@ static void file_read(struct slice file)
 {
     struct enc versions = ENC_INIT;
     size_t length = 0;
-    if (xl_meta_length(file, file.len, &length, NULL) == ERRC_OK && xl_meta_parse(slice_of(file.data, length), NULL, &versions, NULL) == ERRC_OK) {
+    if (xl_meta_length(file, file.len, &length, NULL) == ERRC_OK &&
+        xl_meta_parse(slice_of(file.data, length), NULL, &versions, NULL) == ERRC_OK) {
         for (size_t at = 0; at < versions.len; at += sizeof(struct xl_version)) {
             version_use((const void *)(versions.data + at));
         }

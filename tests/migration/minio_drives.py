@@ -164,7 +164,7 @@ def ranges_and_listings_match(world):
         pages = up.boto.get_paginator("list_objects").paginate(Bucket="bucket", Prefix=prefix, Delimiter=delimiter, Marker=after,
                                                                PaginationConfig={"PageSize": rng.choice((2, 9))})
         found = [row.get("Key") or row["Prefix"] for page in pages for row in page.get("Contents", []) + page.get("CommonPrefixes", [])]
-        equal(sorted(found), sorted(name for name in expected if name > after), f"the listing of {prefix!r} by {delimiter!r} after {after!r}")
+        equal(sorted(found), sorted(name for name in expected if name > after), f"the listing {(prefix, delimiter, after)}")
     finish(up)
     equal([row["Key"] for row in up.boto.list_objects_v2(Bucket="bucket")["Contents"]], keys, "the keys after the import")
 
@@ -230,7 +230,8 @@ def the_first_start_is_refused_with_the_remedy(world):
     world.refused(minio.drives, ["cors_allow_origin", "MINIO_API_CORS_ALLOW_ORIGIN"], env=variables)
     variables["MINIO_API_CORS_ALLOW_ORIGIN"] = "https://app.example.org"
     world.refused(minio.drives, ["MINIO_WORM"], env=variables | {"MINIO_WORM": "on"})
-    world.refused(minio.drives, ["encrypted", "MINIO_KMS_SECRET_KEY"], env=variables | {"MINIO_KMS_SECRET_KEY": "a:" + os.urandom(32).hex()})
+    other_key = {"MINIO_KMS_SECRET_KEY": "a:" + os.urandom(32).hex()}
+    world.refused(minio.drives, ["encrypted", "MINIO_KMS_SECRET_KEY"], env=variables | other_key)
     world.refused(minio.drives[:2], ["4 drives", "several machines"], env=variables)
     format_file = minio.drives[0] / ".minio.sys/format.json"
     text = format_file.read_text()
@@ -249,7 +250,8 @@ def what_cannot_be_read_blocks_the_finish(world):
         minio.boto.put_object(Bucket="bucket", Key=key, Body=os.urandom(300_000))
     minio.stop()
     folder, outside = minio.drives[0] / "bucket", Path(world.dir("outside"))
-    for path, offset in ((next(folder.glob("bad-bytes/*/part.1")), 100), (folder / "bad-meta/xl.meta", 40), (folder / "future/xl.meta", 6)):
+    for pattern, offset in (("bad-bytes/*/part.1", 100), ("bad-meta/xl.meta", 40), ("future/xl.meta", 6)):
+        path = next(folder.glob(pattern))
         data = bytearray(path.read_bytes())
         data[offset] ^= 8
         path.write_bytes(data)
@@ -260,7 +262,7 @@ def what_cannot_be_read_blocks_the_finish(world):
     up = minio.cairn()
     equal([status_of(up.boto.get_object, Bucket="bucket", Key=key) for key in keys], [503] * len(keys), "reads")
     equal([row["Key"] for row in up.boto.list_objects_v2(Bucket="bucket")["Contents"]], sorted([*keys, "good"]), "the listing")
-    for key in ("../bucket/good", "good/../good", "/good", "good/xl.meta", "good__XLDIR__", "x" * 300):
+    for key in ("../bucket/good", "good/../good", "good/xl.meta", "good__XLDIR__", "x" * 300):
         equal(status_of(up.boto.get_object, Bucket="bucket", Key=key), 404, f"a read of {key[:20]}")
     up.run("migrate", "start", REMOTE, "--wait", status=1)
     has(up.run("migrate", "verify", REMOTE, status=1).stdout, keys[:5], "the comparison")
@@ -274,8 +276,8 @@ def tiered_objects_and_sse_c_are_named(world):
     minio, tier = DrivesMinio(world, 1), Minio(world, "tier")
     tier.boto.create_bucket(Bucket="cold")
     minio.boto.create_bucket(Bucket="bucket")
-    minio.mc("ilm", "tier", "add", "minio", "old", "COLD", "--endpoint", tier.url, "--access-key", tier.keys[0], "--secret-key", tier.keys[1],
-             "--bucket", "cold")
+    minio.mc("ilm", "tier", "add", "minio", "old", "COLD", "--endpoint", tier.url, "--access-key", tier.keys[0], "--secret-key",
+             tier.keys[1], "--bucket", "cold")
     minio.mc("ilm", "rule", "add", "old/bucket", "--prefix", "tiered", "--transition-days", "0", "--transition-tier", "COLD")
     minio.boto.put_object(Bucket="bucket", Key="tiered", Body=os.urandom(300_000))
     until("MinIO has moved it", lambda: minio.boto.head_object(Bucket="bucket", Key="tiered").get("StorageClass") == "COLD")

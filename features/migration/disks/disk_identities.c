@@ -120,7 +120,8 @@ static enum errc on_path(struct key_walk *walk, struct slice path, struct error 
         return error_set(e, ERRC_LIMIT, "MinIO has more than %u entries in '%s'", ENTRIES_MAX, reading->kind->prefix);
     }
     if (json_object_setn_new(reading->entries, (const char *)rest.data, rest.len - suffix.len, reading->kind->convert(stored)) != 0) {
-        return error_set(e, ERRC_FORMAT, "MinIO's file '%.*s' has a format that Cairn does not know", (int)path.len, (const char *)path.data);
+        return error_set(e, ERRC_FORMAT, "MinIO's file '%.*s' has a format that Cairn does not know", (int)path.len,
+                         (const char *)path.data);
     }
     return ERRC_OK;
 }

@@ -206,7 +206,8 @@ bool disk_key_shard_open(const struct drive_view *view, const struct disk_key *k
     (void)snprintf(name, sizeof(name), "%s/part.%u", xl_uuid_text(version->data_dir, room), part_number);
     *ret_offset = 0;
     /* Old releases inlined data without this flag. */
-    if (!xl_metadata_find(version->system, "x-minio-internal-inline-data", &unused) && file_open(view, key, drive, name, ret_fd) == ERRC_OK) {
+    if (!xl_metadata_find(version->system, "x-minio-internal-inline-data", &unused) &&
+        file_open(view, key, drive, name, ret_fd) == ERRC_OK) {
         return true;
     }
     if (version->part_count != 1 || file_open(view, key, drive, XL_META_NAME, ret_fd) != ERRC_OK) {

@@ -11,7 +11,7 @@
 
 struct disk_key {
     struct slice bucket, name;
-    struct slice folder; /* below the bucket, with its file xl.meta */
+    struct slice folder;                   /* below the bucket, with its file xl.meta */
     const struct agreed_version *versions; /* the newest first */
     size_t version_count;                  /* 0: the key does not exist */
     struct arena arena;

@@ -53,7 +53,8 @@ enum errc disk_bucket_find(const struct drive_view *view, struct slice bucket, s
         is_in_doubt |= found_count > 0 ? 2 * (found_count + unknown_count) >= set->count : 2 * unknown_count > set->count;
     }
     if (is_in_doubt) {
-        return error_set(e, ERRC_UNAVAILABLE, "whether the bucket '%s' exists depends on drives of MinIO that are missing: mount them", name);
+        return error_set(e, ERRC_UNAVAILABLE, "whether the bucket '%s' exists depends on drives of MinIO that are missing: mount them",
+                         name);
     }
     return error_set(e, ERRC_NOT_FOUND, "MinIO's drives have no bucket '%s'", name);
 }
@@ -86,7 +87,8 @@ enum errc disk_buckets_list(const struct drive_view *view, json_t *names, struct
             unknown_count += !root_names_add(drive->root, candidates) || drive->is_healing;
         }
         if (2 * unknown_count > set->count) {
-            return error_set(e, ERRC_UNAVAILABLE, "%u of the %u drives of a set of MinIO are missing: mount them", unknown_count, set->count);
+            return error_set(e, ERRC_UNAVAILABLE, "%u of the %u drives of a set of MinIO are missing: mount them", unknown_count,
+                             set->count);
         }
     }
     for (void *member = json_object_iter(candidates); member != NULL; member = json_object_iter_next(candidates, member)) {
@@ -201,7 +203,9 @@ static enum errc on_name(struct key_walk *walk, struct slice name, struct error 
         return entry_add(walk, (struct remote_entry){ .key = common_prefix, .is_prefix = true }, e);
     }
     if (rc != ERRC_OK) {
-        const struct remote_entry unread = { .key = name, .is_latest = true, .version_id = slice_str("null"), .mtime_ms = UNKNOWN_MTIME_MS };
+        const struct remote_entry unread = {
+            .key = name, .is_latest = true, .version_id = slice_str("null"), .mtime_ms = UNKNOWN_MTIME_MS
+        };
         return is_at_marker ? ERRC_OK : entry_add(walk, unread, e);
     }
     const size_t end = listing->versions ? key.version_count : 1;
@@ -216,10 +220,13 @@ enum errc disk_listing_read(const struct drive_view *view, const struct remote_l
 {
     const bool has_limit = listing->limit > 0 && listing->limit < REMOTE_PAGE_ROWS_MAX;
     struct page_writer writer = { listing, is_job, has_limit ? listing->limit : REMOTE_PAGE_ROWS_MAX, arena, ret };
-    struct key_walk walk = {
-        .view = view, .bucket = listing->bucket, .prefix = listing->prefix, .first = listing->after_key, .visit = on_name, .data = &writer,
-        .passes_closed_folders = true
-    };
+    struct key_walk walk = { .view = view,
+                             .bucket = listing->bucket,
+                             .prefix = listing->prefix,
+                             .first = listing->after_key,
+                             .visit = on_name,
+                             .data = &writer,
+                             .passes_closed_folders = true };
     struct error cause = ERROR_INIT;
     *ret = (struct remote_page){ .entries = arena_alloc(arena, writer.limit * sizeof(*ret->entries)) };
     if (ret->entries == NULL) {

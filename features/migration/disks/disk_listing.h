@@ -15,7 +15,7 @@ MUST_CHECK enum errc disk_buckets_list(const struct drive_view *view, json_t *na
  * A key that cannot be read appears as an empty null version, whose GET fails. If a missing drive is the cause, that is so only for a
  * job, and otherwise the page is UNAVAILABLE.
  */
-MUST_CHECK enum errc disk_listing_read(const struct drive_view *view, const struct remote_listing *listing, bool is_job, struct arena *arena,
-                                       struct remote_page *ret, struct error *e);
+MUST_CHECK enum errc disk_listing_read(const struct drive_view *view, const struct remote_listing *listing, bool is_job,
+                                       struct arena *arena, struct remote_page *ret, struct error *e);
 
 #endif

@@ -61,9 +61,9 @@ static bool obstacle_find(struct disk_object *object)
 {
     const struct minio_drives *drives = object->view->drives;
     const struct slice compression = system_entry(object, "x-minio-internal-compression");
-    const bool has_key = (object->encryption == SSE_S3 || object->encryption == SSE_KMS) && drives->has_master_key &&
-                         minio_crypto_object_key(drives->master_key, object->key->bucket, object->key->name, &object->agreed->version,
-                                                 object->object_key);
+    const bool has_key =
+        (object->encryption == SSE_S3 || object->encryption == SSE_KMS) && drives->has_master_key &&
+        minio_crypto_object_key(drives->master_key, object->key->bucket, object->key->name, &object->agreed->version, object->object_key);
     if (slice_equal_str(system_entry(object, "x-minio-internal-transition-status"), "complete")) {
         object->obstacle = "MinIO has moved it to a tier. Read it with MinIO, and upload it again";
     } else if (object->encryption == SSE_CUSTOMER) {
@@ -100,8 +100,11 @@ static enum checksum_kind checksum_kind_of(uint64_t flags)
     static const struct {
         enum checksum_flag flag;
         enum checksum_kind kind;
-    } kinds[] = { { SUM_SHA256, CHECKSUM_SHA256 }, { SUM_SHA1, CHECKSUM_SHA1 },           { SUM_CRC32, CHECKSUM_CRC32 },
-                  { SUM_CRC32C, CHECKSUM_CRC32C }, { SUM_CRC64NVME, CHECKSUM_CRC64NVME } };
+    } kinds[] = { { SUM_SHA256, CHECKSUM_SHA256 },
+                  { SUM_SHA1, CHECKSUM_SHA1 },
+                  { SUM_CRC32, CHECKSUM_CRC32 },
+                  { SUM_CRC32C, CHECKSUM_CRC32C },
+                  { SUM_CRC64NVME, CHECKSUM_CRC64NVME } };
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         if ((flags & kinds[i].flag) != 0) {
             return kinds[i].kind;
@@ -115,7 +118,8 @@ static void checksum_find(struct disk_object *object, bool has_key)
     struct enc opened = ENC_INIT;
     struct slice stored = system_entry(object, "x-minio-internal-crc");
     if (object->encryption != SSE_NONE) {
-        stored = has_key && minio_crypto_value_open(object->object_key, "object-checksum", stored, &opened) ? enc_slice(&opened) : SLICE_EMPTY;
+        stored =
+            has_key && minio_crypto_value_open(object->object_key, "object-checksum", stored, &opened) ? enc_slice(&opened) : SLICE_EMPTY;
     }
     struct dec input = dec_of(stored);
     const uint64_t flags = dec_uint(&input);
@@ -131,7 +135,8 @@ static void checksum_find(struct disk_object *object, bool has_key)
     enc_free(&opened);
 }
 
-void disk_object_open(struct disk_object *ret, const struct drive_view *view, const struct disk_key *key, const struct agreed_version *agreed)
+void disk_object_open(struct disk_object *ret, const struct drive_view *view, const struct disk_key *key,
+                      const struct agreed_version *agreed)
 {
     const struct xl_version *version = &agreed->version;
     struct slice unused;

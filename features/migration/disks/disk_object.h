@@ -22,8 +22,8 @@ struct disk_object {
 
     bool is_compressed, has_part_keys;
     uint8_t object_key[MINIO_KEY_BYTES], part_key[MINIO_KEY_BYTES];
-    uint32_t part;            /* that is being read */
-    uint64_t position, end;   /* of the next byte and behind the last one, counted from the beginning of that part */
+    uint32_t part;          /* that is being read */
+    uint64_t position, end; /* of the next byte and behind the last one, counted from the beginning of that part */
     struct part_blocks blocks;
     struct enc sealed, clear; /* one package */
     uint64_t clear_start;
@@ -32,7 +32,8 @@ struct disk_object {
 };
 
 /* Borrows all of them. The version is no delete marker. It reads no data, and the object is to be ended. */
-void disk_object_open(struct disk_object *ret, const struct drive_view *view, const struct disk_key *key, const struct agreed_version *agreed);
+void disk_object_open(struct disk_object *ret, const struct drive_view *view, const struct disk_key *key,
+                      const struct agreed_version *agreed);
 /* Once, for an object without an obstacle. The range lies within it. A compressed part is decoded from its beginning. */
 void disk_object_seek(struct disk_object *object, uint64_t first, uint64_t length);
 /* The next bytes of the range, valid until the next call; empty at its end. CORRUPT. */

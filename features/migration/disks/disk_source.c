@@ -17,8 +17,8 @@ struct local_download {
 static const struct {
     const char *subresource, *member;
 } stored_settings[] = {
-    { "versioning", "VersioningConfigXML" }, { "object-lock", "ObjectLockConfigXML" },    { "policy", "PolicyConfigJSON" },
-    { "tagging", "TaggingConfigXML" },       { "encryption", "EncryptionConfigXML" },     { "lifecycle", "LifecycleConfigXML" },
+    { "versioning", "VersioningConfigXML" },   { "object-lock", "ObjectLockConfigXML" },    { "policy", "PolicyConfigJSON" },
+    { "tagging", "TaggingConfigXML" },         { "encryption", "EncryptionConfigXML" },     { "lifecycle", "LifecycleConfigXML" },
     { "replication", "ReplicationConfigXML" }, { "notification", "NotificationConfigXML" },
 };
 
@@ -81,7 +81,8 @@ static bool key_answer(struct local_download *download, const struct disk_reques
     struct error e = ERROR_INIT;
     const bool names_version = disk_request_param(request, "versionId", &id_text);
     const bool may_exist = !names_version || xl_uuid_parse(id_text, id);
-    if (may_exist && disk_key_read(&download->view, request->bucket, request->key, names_version ? id : NULL, &download->key, &e) != ERRC_OK) {
+    if (may_exist &&
+        disk_key_read(&download->view, request->bucket, request->key, names_version ? id : NULL, &download->key, &e) != ERRC_OK) {
         disk_answer_failure(request->call, &e);
         return false;
     }

@@ -28,7 +28,7 @@ struct folder_names {
 
 struct folder_cache {
     pthread_mutex_t lock;
-    pthread_mutex_t reading_lock; /* one large folder is read at a time, which bounds the memory */
+    pthread_mutex_t reading_lock;          /* one large folder is read at a time, which bounds the memory */
     struct folder_names *of[CACHED_COUNT]; /* the newest first */
 };
 

@@ -10,11 +10,11 @@
 
 int64_t message_pack_integer(struct dec *input);
 /* Nil counts as empty in all of these, as Go writes it for empty values. */
-struct slice message_pack_bytes(struct dec *input); /* a string or binary */
+struct slice message_pack_bytes(struct dec *input);  /* a string or binary */
 uint32_t message_pack_bytes_head(struct dec *input); /* only its length, so that the bytes need not be in memory */
-uint32_t message_pack_array(struct dec *input);     /* the number of items, which follow */
-uint32_t message_pack_map(struct dec *input);       /* the number of pairs */
-uint32_t message_pack_map_head(struct dec *input);  /* the same, although they need not be in memory */
+uint32_t message_pack_array(struct dec *input);      /* the number of items, which follow */
+uint32_t message_pack_map(struct dec *input);        /* the number of pairs */
+uint32_t message_pack_map_head(struct dec *input);   /* the same, although they need not be in memory */
 /* Any one value with all that it contains, still encoded. */
 struct slice message_pack_value(struct dec *input);
 /* The encoded value of a map's member; empty if it has none. A malformed map sets `failed`. */

@@ -235,7 +235,8 @@ bool minio_crypto_object_key(const uint8_t master_key[MINIO_KEY_BYTES], struct s
     enc_raw(&text, path.data, path.len);
     hmac_sha256(slice_of(data_key, sizeof(data_key)), enc_slice(&text), sealing_key);
     const struct slice sealed = entry_decode(version, is_kms ? SSE_PREFIX "Kms-Sealed-Key" : SSE_PREFIX "S3-Sealed-Key", &room);
-    is_open = is_open && sealed.len == MINIO_KEY_BYTES + DARE_OVERHEAD_BYTES && minio_crypto_package_open(sealing_key, 0, true, sealed, ret_key);
+    is_open =
+        is_open && sealed.len == MINIO_KEY_BYTES + DARE_OVERHEAD_BYTES && minio_crypto_package_open(sealing_key, 0, true, sealed, ret_key);
 
     mem_wipe(data_key, sizeof(data_key));
     mem_wipe(sealing_key, sizeof(sealing_key));
@@ -261,8 +262,8 @@ static bool pieces_open(enum aead_kind kind, const uint8_t *key, const uint8_t *
         sealed = slice_skip(sealed, piece.len);
         store_le32(nonce + CONFIG_NONCE_BYTES, number);
         associated[0] = sealed.len == 0 ? DARE_FINAL_BIT : 0;
-        is_open = piece.len >= AEAD_TAG_BYTES &&
-                  message_open(kind, key, nonce, slice_of(associated, sizeof(associated)), piece, enc_reserve(out, piece.len - AEAD_TAG_BYTES));
+        is_open = piece.len >= AEAD_TAG_BYTES && message_open(kind, key, nonce, slice_of(associated, sizeof(associated)), piece,
+                                                              enc_reserve(out, piece.len - AEAD_TAG_BYTES));
     }
     return is_open;
 }

@@ -30,8 +30,9 @@ static enum errc step_open(int root, int *fd, struct slice name, bool is_folder)
         !slice_equal_str(name, "..")) {
         (void)snprintf(text, sizeof(text), "%.*s", (int)name.len, (const char *)name.data);
         *fd = openat(parent, text, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY | (is_folder ? O_DIRECTORY : 0));
-        const bool is_absent = *fd < 0 && (errno == ENOENT || (errno == ENOTDIR && fstatat(parent, text, &stat, AT_SYMLINK_NOFOLLOW) == 0 &&
-                                                               S_ISREG(stat.st_mode)));
+        const bool is_absent =
+            *fd < 0 &&
+            (errno == ENOENT || (errno == ENOTDIR && fstatat(parent, text, &stat, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(stat.st_mode)));
         rc = is_absent ? ERRC_NOT_FOUND : ERRC_IO;
     }
     if (parent != root) {
@@ -67,7 +68,8 @@ static enum errc path_open(int root, int *fd, struct slice path, bool is_folder)
     }
 }
 
-enum errc drive_file_open(const struct drive_view *view, unsigned drive, struct slice bucket, struct slice path, bool is_folder, int *ret_fd)
+enum errc drive_file_open(const struct drive_view *view, unsigned drive, struct slice bucket, struct slice path, bool is_folder,
+                          int *ret_fd)
 {
     const int root = view->of[drive].root;
     *ret_fd = root;
@@ -221,8 +223,8 @@ static enum errc format_take(struct minio_drives *drives, const char *path, json
     const char *kind = "", *deployment = NULL, *version = "", *own_id = NULL;
     json_t *sets = NULL;
     if (json_unpack(format, "{s:s}", "format", &kind) == 0 && strcmp(kind, "fs") == 0) {
-        return error_set(e, ERRC_FORMAT, "'%s' has the plain files of a MinIO from before October 2022, which Cairn cannot read. " THROUGH_S3,
-                         path);
+        return error_set(e, ERRC_FORMAT,
+                         "'%s' has the plain files of a MinIO from before October 2022, which Cairn cannot read. " THROUGH_S3, path);
     }
     if (json_unpack(format, "{s:s,s:{s:s,s:s,s:o}}", "id", &deployment, "xl", "version", &version, "this", &own_id, "sets", &sets) != 0 ||
         (strcmp(kind, "xl") != 0 && strcmp(kind, "xl-single") != 0) || strcmp(version, "3") != 0 || !is_uuid(deployment) ||
@@ -233,7 +235,8 @@ static enum errc format_take(struct minio_drives *drives, const char *path, json
         return error_set(e, ERRC_INVALID, "'%s' is a drive of another MinIO than the directories before it: leave it out", path);
     }
     memcpy(drives->deployment, deployment, XL_UUID_TEXT_BYTES);
-    if (drive_find(drives, own_id) == drives->drive_count && (!pool_add(drives, sets) || drive_find(drives, own_id) == drives->drive_count)) {
+    if (drive_find(drives, own_id) == drives->drive_count &&
+        (!pool_add(drives, sets) || drive_find(drives, own_id) == drives->drive_count)) {
         return error_set(e, ERRC_FORMAT, "'%s' names more than %u drives, or contradicts the other drives. " THROUGH_S3, path,
                          MINIO_DRIVES_MAX);
     }
@@ -263,7 +266,8 @@ enum errc minio_drives_open(const char *const *paths, unsigned count, struct min
         rc = path_take(drives, paths[i], e);
     }
     if (rc == ERRC_OK && drives->pool_count == 0) {
-        rc = error_set(e, ERRC_NOT_FOUND, "no directory has a file " MINIO_FORMAT_PATH " that can be read: check the mounts and their owner");
+        rc = error_set(e, ERRC_NOT_FOUND,
+                       "no directory has a file " MINIO_FORMAT_PATH " that can be read: check the mounts and their owner");
     }
     if (rc != ERRC_OK) {
         minio_drives_close(drives);

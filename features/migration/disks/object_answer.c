@@ -107,7 +107,7 @@ static struct slice user_entry(const struct disk_object *object, const char *nam
 
 static bool is_sent(struct slice name)
 {
-    static const char *const names[] = { "content-type", "content-encoding", "content-language",    "content-disposition",
+    static const char *const names[] = { "content-type",  "content-encoding", "content-language",    "content-disposition",
                                          "cache-control", "expires",          "x-amz-storage-class", "x-amz-website-redirect-location" };
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if (s3_name_equal(name, names[i])) {

@@ -13,8 +13,8 @@ MUST_CHECK enum errc system_file_read(const struct drive_view *view, struct slic
 /* A JSON object, which may be encrypted. The caller owns *ret_json. */
 MUST_CHECK enum errc system_file_json(const struct drive_view *view, struct slice path, json_t **ret_json, struct error *e);
 /* One member of a bucket's settings, such as "PolicyConfigJSON". Empty: it is not set. */
-MUST_CHECK enum errc system_file_bucket_setting(const struct drive_view *view, struct slice bucket, const char *member, struct enc *ret_text,
-                                                struct error *e);
+MUST_CHECK enum errc system_file_bucket_setting(const struct drive_view *view, struct slice bucket, const char *member,
+                                                struct enc *ret_text, struct error *e);
 /* 0: MinIO has not recorded it. */
 MUST_CHECK enum errc system_file_pool_count(const struct drive_view *view, unsigned *ret_count, struct error *e);
 

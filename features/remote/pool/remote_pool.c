@@ -519,7 +519,8 @@ static enum errc failure_report(struct remote *remote, const struct error *cause
 static enum errc call_attempt(struct remote *remote, struct s3_call *call, bool is_download, struct error *e)
 {
     (void)atomic_fetch_add(&remote->pool->requests, 1);
-    const enum errc rc = is_local(remote) ? local_call(remote, call, e) : (is_download ? s3_call_download : s3_call_run)(remote->link, call, e);
+    const enum errc rc =
+        is_local(remote) ? local_call(remote, call, e) : (is_download ? s3_call_download : s3_call_run)(remote->link, call, e);
     if (rc != ERRC_OK || call->status / 100 == 2) {
         return rc;
     }

@@ -49,7 +49,9 @@ static bool set_judge(const struct set *set, uint64_t missing_mask, struct enc *
     struct set_votes cast = { .votes = votes, .drive_count = set->count };
     for (unsigned drive = 0; drive < set->count; drive++) {
         const struct copy *copy = &set->copies[drive];
-        const struct xl_version version = { .mtime_ns = copy->mtime_ns, .data_count = (uint8_t)set->data_count, .stored_bytes = copy->tags };
+        const struct xl_version version = { .mtime_ns = copy->mtime_ns,
+                                            .data_count = (uint8_t)set->data_count,
+                                            .stored_bytes = copy->tags };
         if ((missing_mask >> drive & 1) != 0) {
             cast.unknown_count++;
         } else if (copy->mtime_ns != 0) {
