@@ -37,7 +37,6 @@ STATIC_PACKAGES = [
     StaticPackage("liblz4-dev", "lz4", "BSD-2-Clause"),
     StaticPackage("liblzma-dev", "lzma", "0BSD"),
     StaticPackage("libminizip-dev", "minizip", "Zlib"),
-    StaticPackage("libmpack-dev", "mpack", "MIT"),
     StaticPackage("libncurses-dev", "ncurses tinfo", "X11", copyright_package="libtinfo6"),
     StaticPackage("libnghttp2-dev", "nghttp2", "MIT"),
     StaticPackage("librocksdb-dev", "rocksdb", "(Apache-2.0 OR GPL-2.0-only) AND BSD-3-Clause"),
@@ -108,6 +107,7 @@ class Libraries:
             self._unpack(packages)
             raft.build(self.folder / "lib", self.folder / "usr/include", C_FLAGS, f"--host={self.triplet}")
             self._build_isal()
+            self._build_mpack()
             self._build_curl()
             write(self.folder / "components", "".join(f"{component.name} {component.version}\n" for component in components))
             write(stamp, inputs)
@@ -153,6 +153,13 @@ class Libraries:
         fastest = {"amd64": "gf_2vect_dot_prod_avx512", "arm64": "gf_2vect_dot_prod_neon"}[self.architecture]
         if f" T {fastest}\n" not in run(f"{self.triplet}-nm", archive):  # its makefile leaves out what the assembler seems not to know
             raise DistError(f"ISA-L was built without {fastest}")
+
+    def _build_mpack(self) -> None:
+        """Debian's archive is not position-independent. Cairn uses only the core, which reads tokens."""
+        source, compiled = sources.fetch("libmpack")[0] / "src", self.folder / "mpack.o"
+        run(f"{self.triplet}-gcc", "-O2", *C_FLAGS.split(), "-c", source / "core.c", "-o", compiled)
+        run(f"{self.triplet}-ar", "rcD", self.folder / "lib/libmpack.a", compiled)
+        shutil.copy(source / "core.h", self.folder / "usr/include/mpack.h")
 
     def _build_curl(self) -> None:
         """Debian's archive needs Kerberos, LDAP, SSH and more. features/remote/http/system_ca.h finds the CA certificates at run time."""

@@ -26,6 +26,7 @@ class Pin:
 PINS = {
     "h2o": Pin("2.2.5+dfsg2-7", "a46894bd85da6528d4ad90ce0443b48118718296175061a1a1156e9e3af60a0d", "MIT", debian=12),  # 13 lacks it
     "libisal": Pin("2.31.1-1.1", "e1d5573a4019738243b568ab1e1422e6ab7557c5cae33cc8686944d327ad6bb4", "BSD-3-Clause"),
+    "libmpack": Pin("1.0.5-4", "4ce91395d81ccea97d3ad4cb962f8540d166e59d3e2ddce8a22979b49f108956", "MIT"),
     "curl": Pin("8.14.1-2+deb13u7", "6766ada7101d292b42b8b15681120acd68effa4a9660935853cf6d61f0d984d4", "curl"),
     "raft": Pin("0.22.1-1", "7e45b6f24f3671c9bfd5b146814493f87cb2e560712bd469c1f5969a4b94291a",
                 "LGPL-3.0-only WITH LGPL-3.0-linking-exception"),
