@@ -792,8 +792,11 @@ struct meta_token_use {
 #define META_SETTING_LEVEL "level"
 /* META_SETTING_RULE_CLOCK begins with a u64, the time that lifecycle rules have reached (ms since 1970;
  * features/jobs/lifecycle/rule_clock.h). Where there is one, no retention ends by a clock that is further ahead of it than
- * META_LOCK_MARGIN_MS: it is saved every ten minutes. */
+ * META_LOCK_MARGIN_MS: it is saved every ten minutes. From META_CLOCK_RESTS_LEVEL on, an idle store saves it once a day. A clock then
+ * also counts if it is within what the rule clock would accept at once: META_CLOCK_JUMP_MS, less the lead, which is the second u64. */
 #define META_SETTING_RULE_CLOCK "rule-clock"
+#define META_CLOCK_RESTS_LEVEL  13u
+#define META_CLOCK_JUMP_MS      UINT64_C(86400000)
 /* A u64: when the metadata was last restored. It is emptied once the leftovers of the lost history have been discarded. */
 #define META_SETTING_LEFTOVERS "restore-leftovers"
 #define META_LOCK_MARGIN_MS UINT64_C(3600000)

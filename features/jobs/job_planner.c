@@ -33,6 +33,7 @@ struct job_planner {
     void *stop_data;
     struct rule_clock clock;
     uint64_t wall_ms; /* at the beginning of the round */
+    uint64_t resting_index; /* of the metadata, when the clock's save was last put off; 0: it has been saved since */
     _Atomic uint64_t day_waits_ms, rounds;
     struct job_round round;
     unsigned plan_at;
@@ -50,6 +51,23 @@ static unsigned level_of(const struct job_planner *planner)
     return planner->stopping ? 0 : planner->config.level(planner->config.data);
 }
 
+static void rest(struct job_planner *planner);
+
+static void clock_save(struct job_planner *planner, void (*done)(struct meta_op *op))
+{
+    uint8_t value[RULE_CLOCK_BYTES];
+    rule_clock_encode(&planner->clock, value);
+    const struct meta_command command = { .type = META_CMD_SETTING_PUT,
+                                          .setting_put = { slice_str(META_SETTING_RULE_CLOCK), slice_of(value, sizeof(value)) } };
+    planner->resting_index = 0;
+    job_call_propose(&planner->config.caller, &planner->call, &command, done, planner);
+}
+
+static void last_save_answered(struct meta_op *op)
+{
+    rest(op->data);
+}
+
 static void rest(struct job_planner *planner)
 {
     uint64_t rest_ms = planner->config.day_ms / 4 < REST_MS ? planner->config.day_ms / 4 : REST_MS;
@@ -60,9 +78,13 @@ static void rest(struct job_planner *planner)
         timer_start(planner->config.caller.executor, &planner->timer, most_ms < rest_ms ? most_ms : rest_ms);
         return;
     }
+    timer_stop(planner->config.caller.executor, &planner->timer);
+    if (planner->resting_index != 0 && planner->config.ask_voters == NULL) {
+        clock_save(planner, last_save_answered); /* or the idle hours would count as downtime, which no other voter could confirm */
+        return;
+    }
     void (*done)(void *data) = planner->stop_done;
     void *data = planner->stop_data;
-    timer_stop(planner->config.caller.executor, &planner->timer);
     for (unsigned i = 0; i < PLAN_COUNT; i++) {
         mem_free(planner->states[i]);
     }
@@ -209,9 +231,22 @@ static void clock_saved(struct meta_op *op)
     }
 }
 
+/* A save costs nothing while other commands keep the disks awake. */
+static void activity_answered(struct meta_op *op)
+{
+    struct job_planner *planner = op->data;
+    if (op->status != ERRC_OK) {
+        rest(planner);
+    } else if (planner->resting_index != 0 && planner->resting_index != op->service_status.index) {
+        clock_save(planner, clock_saved);
+    } else {
+        planner->resting_index = op->service_status.index;
+        living_ask(planner);
+    }
+}
+
 static void day_take(struct job_planner *planner, uint64_t now_ms, uint64_t waits_ms)
 {
-    uint8_t value[RULE_CLOCK_BYTES];
     if (waits_ms > 0 && atomic_load(&planner->day_waits_ms) == 0) {
         LOG_WARN(log_event("lifecycle_day_waits"), log_u64("jump_seconds", waits_ms / 1000),
                  log_text("note", "the clock has jumped by more than a day, or the store was down that long: lifecycle rules keep using "
@@ -222,13 +257,14 @@ static void day_take(struct job_planner *planner, uint64_t now_ms, uint64_t wait
     planner->round.today_ms = now_ms / planner->round.day_ms * planner->round.day_ms;
     if (level_of(planner) == 0) {
         rest(planner);
-    } else if (rule_clock_must_save(&planner->clock)) {
-        rule_clock_encode(&planner->clock, value);
-        const struct meta_command command = { .type = META_CMD_SETTING_PUT,
-                                              .setting_put = { slice_str(META_SETTING_RULE_CLOCK), slice_of(value, sizeof(value)) } };
-        job_call_propose(&planner->config.caller, &planner->call, &command, clock_saved, planner);
-    } else {
+    } else if (!rule_clock_must_save(&planner->clock)) {
+        planner->resting_index = 0;
         living_ask(planner);
+    } else if (level_of(planner) >= META_CLOCK_RESTS_LEVEL && rule_clock_may_rest(&planner->clock, planner->round.day_ms)) {
+        const struct meta_query query = { .type = META_QRY_STATUS };
+        job_call_query(&planner->config.caller, &planner->call, &query, activity_answered, planner);
+    } else {
+        clock_save(planner, clock_saved);
     }
 }
 

@@ -138,6 +138,7 @@ struct machine {
     bool was_ever_paired;        /* that setting exists */
     uint64_t restored_ms;        /* META_SETTING_LEFTOVERS; 0: there are none */
     uint64_t rule_clock_ms;      /* META_SETTING_RULE_CLOCK; 0: there is none */
+    uint64_t rule_clock_room_ms; /* how far ahead of it the rule clock would follow a wall clock at once */
     struct history history;      /* META_SETTING_HISTORY */
     bool has_quotas;             /* there is a row of QUOTA, or was since the open: else none is looked for */
     bool buckets_changed;        /* by the command: the cache is emptied around its write */
@@ -481,7 +482,7 @@ void apply_lock_new_check(struct apply *a, const struct meta_attributes *attribu
 /* Retention and legal hold of a version, as far as the command sets them. */
 void apply_lock_change(struct apply *a, const struct meta_version_set *cmd, struct meta_attributes *to);
 void apply_lock_removal_check(struct apply *a, const struct meta_attributes *attributes);
-uint64_t rule_clock_of(struct slice value); /* of the setting META_SETTING_RULE_CLOCK; 0: no time */
+void machine_rule_clock_set(struct machine *m, struct slice value); /* of the setting META_SETTING_RULE_CLOCK */
 MUST_CHECK enum errc machine_rule_clock_load(struct machine *m, struct error *e);
 /* The value is empty if there is none, and borrows scratch memory. */
 MUST_CHECK enum errc machine_setting_load(struct machine *m, const char *name, struct slice *ret_value, struct error *e);

@@ -540,7 +540,7 @@ enum errc apply_setting_put(struct apply *a, const struct meta_setting_put *cmd)
         return rc;
     }
     if (slice_equal_str(cmd->name, META_SETTING_RULE_CLOCK)) {
-        a->m->rule_clock_ms = rule_clock_of(cmd->value);
+        machine_rule_clock_set(a->m, cmd->value);
     }
     if (slice_equal_str(cmd->name, META_SETTING_LEFTOVERS)) {
         apply_leftovers_set(a, cmd->value);

@@ -12,9 +12,11 @@
 #define LOCK_DAYS_MAX 36500u
 #define LOCK_YEARS_MAX 100u
 
-uint64_t rule_clock_of(struct slice value)
+void machine_rule_clock_set(struct machine *m, struct slice value)
 {
-    return value.len >= sizeof(uint64_t) ? load_le64(value.data) : 0; /* a lead follows it */
+    const uint64_t lead_ms = value.len >= 2 * sizeof(uint64_t) ? load_le64(value.data + sizeof(uint64_t)) : META_CLOCK_JUMP_MS;
+    m->rule_clock_ms = value.len >= sizeof(uint64_t) ? load_le64(value.data) : 0;
+    m->rule_clock_room_ms = lead_ms < META_CLOCK_JUMP_MS ? META_CLOCK_JUMP_MS - lead_ms : 0;
 }
 
 enum errc machine_setting_load(struct machine *m, const char *name, struct slice *ret_value, struct error *e)
@@ -34,14 +36,15 @@ enum errc machine_rule_clock_load(struct machine *m, struct error *e)
 {
     struct slice value = SLICE_EMPTY;
     const enum errc rc = machine_setting_load(m, META_SETTING_RULE_CLOCK, &value, e);
-    m->rule_clock_ms = rule_clock_of(value);
+    machine_rule_clock_set(m, value);
     return rc;
 }
 
 uint64_t machine_lock_ms(const struct machine *m, uint64_t leader_ms)
 {
     uint64_t most_ms = m->rule_clock_ms + META_LOCK_MARGIN_MS;
-    return m->rule_clock_ms > 0 && leader_ms > most_ms ? most_ms : leader_ms;
+    const uint64_t room_ms = machine_level(m) >= META_CLOCK_RESTS_LEVEL ? m->rule_clock_room_ms : 0;
+    return m->rule_clock_ms > 0 && leader_ms > most_ms + room_ms ? most_ms : leader_ms;
 }
 
 /* One of both, within bounds. */

@@ -37,6 +37,27 @@ static void it_follows_the_wall_clock(void **state)
     assert_false(clock.waits);
 }
 
+static void an_idle_store_may_rest_until_the_next_day(void **state)
+{
+    (void)state;
+    const uint64_t morning = START / DAY * DAY + MINUTE;
+    static const struct {
+        uint64_t saved_lead, passed, jumped;
+        bool may_rest;
+    } cases[] = {
+        { 0, DAY - 2 * MINUTE, 0, true },       { 0, DAY - MINUTE, 0, false },  { 0, MINUTE, 60 * MINUTE, false },
+        { DAY / 2, DAY / 2 - MINUTE, 0, true }, { DAY / 2, DAY / 2, 0, false }, /* Object Lock would soon stop following the wall clock */
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        uint8_t bytes[RULE_CLOCK_BYTES];
+        struct rule_clock clock = { 0 }, before = { .furthest_ms = morning, .lead_ms = cases[i].saved_lead };
+        const struct slice saved = setting_of(&before, bytes);
+        (void)rule_clock_tell(&clock, saved, morning, 5);
+        (void)rule_clock_tell(&clock, saved, morning + cases[i].passed + cases[i].jumped, 5 + NS(cases[i].passed));
+        assert_int_equal(rule_clock_may_rest(&clock, DAY), cases[i].may_rest);
+    }
+}
+
 static void a_jump_waits_until_it_is_confirmed(void **state)
 {
     (void)state;
@@ -94,6 +115,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_follows_the_wall_clock),
+        cmocka_unit_test(an_idle_store_may_rest_until_the_next_day),
         cmocka_unit_test(a_jump_waits_until_it_is_confirmed),
         cmocka_unit_test(many_jumps_are_no_way_around),
     };

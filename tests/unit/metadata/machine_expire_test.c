@@ -296,6 +296,50 @@ static void a_wrong_clock_ends_no_retention(void **state)
     fixture_close(&f);
 }
 
+/* The rule clock was saved at NOW, and the store has been idle since. */
+static void retention_ends_on_time_beside_a_resting_clock(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t level;
+        uint64_t lead_hours, passed_hours;
+        uint8_t outcome;
+    } cases[] = {
+        { META_CLOCK_RESTS_LEVEL, 0, 24, META_OK },         { META_CLOCK_RESTS_LEVEL, 0, 26, META_LOCKED },
+        { META_CLOCK_RESTS_LEVEL, 20, 4, META_OK },         { META_CLOCK_RESTS_LEVEL, 20, 6, META_LOCKED },
+        { META_CLOCK_RESTS_LEVEL - 1, 0, 24, META_LOCKED },
+    };
+    const uint64_t hour_ms = 3600000;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct fixture f;
+        uint64_t generation = 0;
+        uint8_t value[16];
+        fixture_open(&f);
+        const uint64_t b = bucket_with_rules(&f, META_VERSIONING_ENABLED, &generation);
+        fixture_level(&f, cases[i].level);
+        const struct meta_command lock = { .type = META_CMD_BUCKET_LOCK, .bucket_lock = { b, { .enabled = true } } };
+        assert_int_equal(fixture_apply(&f, &lock).outcome, META_OK);
+        struct meta_command put = fixture_put_inline(&f, b, slice_str("k"), slice_str("x"));
+        put.object_put.attributes = (struct meta_attributes){ .lock_mode = META_LOCK_COMPLIANCE, .retain_until_ms = NOW + 3 * hour_ms };
+        const struct meta_result version = fixture_apply(&f, &put);
+        store_le64(value, NOW);
+        store_le64(value + 8, cases[i].lead_hours * hour_ms);
+        const struct meta_command clock = { .type = META_CMD_SETTING_PUT,
+                                            .setting_put = { slice_str(META_SETTING_RULE_CLOCK), slice_of(value, sizeof(value)) } };
+        assert_int_equal(fixture_apply(&f, &clock).outcome, META_OK);
+        fixture_reopen(&f);
+        const struct meta_command drop = { .type = META_CMD_OBJECT_DELETE,
+                                           .leader_ms = NOW + cases[i].passed_hours * hour_ms,
+                                           .object_delete = { .bucket_id = b,
+                                                              .key = slice_str("k"),
+                                                              .has_version = true,
+                                                              .version = { .seq = version.seq, .nonce = version.nonce },
+                                                              .lock_time = true } };
+        assert_int_equal(fixture_apply(&f, &drop).outcome, cases[i].outcome);
+        fixture_close(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -303,7 +347,7 @@ int main(void)
         cmocka_unit_test(an_older_version_goes_where_it_stood), cmocka_unit_test(a_lock_wins),
         cmocka_unit_test(a_tag_that_was_changed_spares),        cmocka_unit_test(a_purge_depends_on_the_current_version),
         cmocka_unit_test(an_upload_ends_by_the_rules_of_now),   cmocka_unit_test(rules_of_a_backup_sleep),
-        cmocka_unit_test(a_wrong_clock_ends_no_retention),
+        cmocka_unit_test(a_wrong_clock_ends_no_retention),      cmocka_unit_test(retention_ends_on_time_beside_a_resting_clock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
