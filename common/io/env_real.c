@@ -57,6 +57,14 @@ static void real_random(struct env *env, void *target, size_t len)
     }
 }
 
+/* Even a read from the page cache would write the access time, and so wake a sleeping disk. Only the owner may prevent that. */
+static int open_quietly(const char *path, int mode)
+{
+    const int quiet = (mode & O_CREAT) == 0 ? O_NOATIME : 0;
+    const int fd = (int)TEMP_FAILURE_RETRY(open(path, mode | quiet, 0600));
+    return fd < 0 && errno == EPERM && quiet != 0 ? (int)TEMP_FAILURE_RETRY(open(path, mode, 0600)) : fd;
+}
+
 static enum errc real_open(struct env *env, const char *path, unsigned flags, struct env_file **ret_file,
                            struct error *e)
 {
@@ -66,10 +74,7 @@ static enum errc real_open(struct env *env, const char *path, unsigned flags, st
     mode |= (flags & ENV_OPEN_EXCLUSIVE) != 0 ? O_EXCL : 0;
     mode |= (flags & ENV_OPEN_DIRECT) != 0 ? O_DIRECT : 0;
     mode |= (flags & ENV_OPEN_TRUNCATE) != 0 ? O_TRUNC : 0;
-    int fd;
-    do {
-        fd = open(path, mode | O_CLOEXEC | O_NOCTTY, 0600);
-    } while (fd < 0 && errno == EINTR);
+    const int fd = open_quietly(path, mode | O_CLOEXEC | O_NOCTTY);
     if (fd < 0) {
         return error_set_sys(e, errno, "cannot open '%s'", path);
     }
@@ -362,9 +367,14 @@ static enum errc real_list(struct env *env, const char *path, void (*visit)(void
                            void *data, struct error *e)
 {
     (void)env;
-    DIR *dir = opendir(path); /* glibc opens it with O_CLOEXEC */
+    const int fd = open_quietly(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
     if (dir == NULL) {
-        return error_set_sys(e, errno, "cannot list '%s'", path);
+        const enum errc rc = error_set_sys(e, errno, "cannot list '%s'", path);
+        if (fd >= 0) {
+            (void)close(fd);
+        }
+        return rc;
     }
     const struct dirent *entry;
     errno = 0;

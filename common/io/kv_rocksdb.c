@@ -13,11 +13,15 @@
 #include "common/base/mem.h"
 #include "common/io/thread_supply.h"
 
+#include <fcntl.h>
+#include <linux/fs.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #define BLOOM_BITS_PER_KEY 10
 #define MEMTABLE_BLOOM_RATIO   0.01
@@ -521,6 +525,24 @@ static rocksdb_options_t *rocks_options(const struct kv_options *given)
     return options;
 }
 
+/*
+ * RocksDB cannot open its files with O_NOATIME, so a read from the page cache would write to a sleeping disk. New files inherit this
+ * flag from their folder. A file system without it just goes on recording the times.
+ */
+static void access_times_disable(const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) {
+        return;
+    }
+    int flags = 0;
+    if (ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0 && (flags & FS_NOATIME_FL) == 0) {
+        flags |= FS_NOATIME_FL;
+        (void)ioctl(fd, FS_IOC_SETFLAGS, &flags);
+    }
+    (void)close(fd);
+}
+
 static enum errc rocks_open(struct kv_factory *factory, const char *path, const struct kv_options *given,
                             struct kv **ret_kv, struct error *e)
 {
@@ -562,6 +584,7 @@ static enum errc rocks_open(struct kv_factory *factory, const char *path, const 
         rocks_close(&rocks->kv);
         return rc;
     }
+    access_times_disable(path);
     *ret_kv = &rocks->kv;
     return ERRC_OK;
 }

@@ -1,5 +1,6 @@
 #include "features/backup/backup_keeper.h"
 
+#include "common/base/daily_window.h"
 #include "common/base/mem.h"
 #include "features/backup/backup_run.h"
 #include "features/service/cluster_duty.h"
@@ -18,7 +19,6 @@
 #define STALL_NS         (10 * SECOND_NS) /* without progress, after which shards are freed regardless */
 #define STARTING_NS      (20 * SECOND_NS)
 #define OUTAGE_NS        (60 * SECOND_NS) /* that offline disks may take to return before their pieces are written again */
-#define AUDIT_NS         (3600 * SECOND_NS)
 #define AUDIT_RETRY_NS   (10 * SECOND_NS)
 #define AUDIT_SHARE      5 /* a listing is followed by a pause of so many times its duration */
 #define REPORTS_MAX      64
@@ -192,7 +192,7 @@ static enum errc audit(struct backup_keeper *keeper, struct error *e)
     }
     const bool is_settled = rc == ERRC_OK && listing_settle(keeper);
     const uint64_t ended_ns = now_ns(keeper);
-    schedule->audit_ns = ended_ns + (is_settled ? AUDIT_NS : AUDIT_RETRY_NS);
+    schedule->audit_ns = ended_ns + (is_settled ? daily_window_in_ns(env_wall_ms(keeper->config.executor->env)) : AUDIT_RETRY_NS);
     schedule->audit_earliest_ns = ended_ns + MIN(AUDIT_SHARE * (ended_ns - began_ns) + SECOND_NS / 2, 3 * SECOND_NS);
     return rc;
 }

@@ -1,5 +1,6 @@
 #include "features/kms/key_copies.h"
 
+#include "common/base/daily_window.h"
 #include "common/base/level.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -14,7 +15,6 @@
 
 #define CALL_TIMEOUT_NS  UINT64_C(5000000000)
 #define LOOK_NS          UINT64_C(3000000000)
-#define VERIFY_NS        UINT64_C(3600000000000) /* the copies are read this often even if nothing has changed */
 #define WAVE_DISKS       256                     /* that are written at once, or compared in one pass */
 
 struct key_copies {
@@ -24,7 +24,7 @@ struct key_copies {
     uint64_t look_due_ns;      /* on process->completions */
     pthread_mutex_t lock;      /* one pass at a time; guards what follows */
     uint64_t revision, health; /* of the identities and the disks, at the last complete pass */
-    uint64_t verify_due_ns;
+    uint64_t verify_due_ns;    /* the copies are read then even if nothing has changed */
     unsigned next_holder;   /* where the next pass begins */
     unsigned current_count; /* disks that were brought up to date since the last change or failure */
 };
@@ -265,7 +265,7 @@ static void wave_update(struct key_copies *copies, struct pass *pass, uint64_t r
     copies->current_count = pass->have_all_answered ? copies->current_count + count : 0;
     if (copies->current_count >= total) {
         copies->current_count = 0;
-        copies->verify_due_ns = env_now_ns(pass->process->env) + VERIFY_NS;
+        copies->verify_due_ns = env_now_ns(pass->process->env) + daily_window_in_ns(env_wall_ms(pass->process->env));
     }
 }
 

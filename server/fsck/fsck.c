@@ -1,5 +1,6 @@
 #include "server/fsck/fsck_parts.h"
 
+#include "common/base/daily_window.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -234,7 +235,11 @@ bool fsck_last(struct fsck *fsck, uint64_t *ret_age_s, uint64_t *ret_findings)
 
 static void timer_begin(struct fsck *fsck)
 {
-    timer_start(fsck->executor, &fsck->timer, fsck->server->options.fsck_every_s * UINT64_C(1000));
+    uint64_t delay_ms = fsck->server->options.fsck_every_s * UINT64_C(1000);
+    if (delay_ms % DAILY_WINDOW_DAY_MS == 0) {
+        delay_ms = delay_ms - DAILY_WINDOW_DAY_MS + daily_window_in_ms(env_wall_ms(fsck->server->env));
+    }
+    timer_start(fsck->executor, &fsck->timer, delay_ms);
 }
 
 static void on_timer(struct task *task)

@@ -1,5 +1,6 @@
 #include "server/supervisor/machine_keys.h"
 
+#include "common/base/daily_window.h"
 #include "common/base/hex.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -15,7 +16,6 @@
 #include <string.h>
 
 #define SECRET_BYTES_ADVISED 16
-#define CHECK_MS             600000
 #define RETRY_MS             10000
 #define LOCKED               "this machine needs a second key share, or --recovery-file: "
 
@@ -300,7 +300,7 @@ enum errc machine_keys_settle(struct supervisor *supervisor, struct error *e)
     if (rc == ERRC_OK && !needs_others && keys->standing.opens) {
         supervisor->state.record.shares[0] = '\0';
     }
-    keys->settle_due_ns = peer_deadline_ns(rc == ERRC_OK ? CHECK_MS : RETRY_MS);
+    keys->settle_due_ns = peer_deadline_ns(rc == ERRC_OK ? (unsigned)daily_window_in_ms(env_wall_ms(env_real())) : RETRY_MS);
     key_holders_destroy(holders);
     return rc;
 }

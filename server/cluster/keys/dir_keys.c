@@ -1,5 +1,6 @@
 #include "server/cluster/keys/dir_keys.h"
 
+#include "common/base/daily_window.h"
 #include "common/base/mem.h"
 #include "features/service/default_scheme.h"
 #include "features/service/json_setting.h"
@@ -12,7 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CHECK_NS UINT64_C(600000000000) /* a share may rot like any other bytes */
 #define RETRY_NS UINT64_C(10000000000)  /* after a write that failed */
 
 _Static_assert(SERVER_ALL_DIRS_MAX <= KEY_HOLDERS_MAX, "every DIR can be a holder");
@@ -191,7 +191,8 @@ static enum errc holders_settle(struct server *server, struct key_holders *holde
     atomic_store(&keeper->lacks_dirs, !plan.is_whole);
     enum errc rc = key_keeper_settle(keeper, holders, &plan, e);
     key_holders_destroy(holders);
-    atomic_store(&keeper->check_ns, env_now_ns(server->env) + (e->code != ERRC_OK ? RETRY_NS : CHECK_NS));
+    const uint64_t routine_ns = daily_window_in_ns(env_wall_ms(server->env)); /* a share may rot like any other bytes */
+    atomic_store(&keeper->check_ns, env_now_ns(server->env) + (e->code != ERRC_OK ? RETRY_NS : routine_ns));
     key_keeper_log(&keeper->standing, e);
     return rc;
 }
