@@ -397,7 +397,8 @@ static struct slice status_reason(struct node_disk *disk, enum disk_state state)
 static void status_entry(struct node_disk *disk, bool tells_overdue, struct node_disk_status_entry *entry)
 {
     enum disk_state state = disk_state(disk);
-    uint64_t pass = atomic_load(&disk->scrub_pass_wall_ms);
+    const struct node_scrub_view scrub = scrub_view(disk);
+    uint64_t pass = scrub.pass_wall_ms;
     uint64_t now = env_wall_ms(disk->env);
     const uint64_t shard_count = atomic_load(&disk->shard_count), backup_count = atomic_load(&disk->backup_shard_count);
     *entry = (struct node_disk_status_entry){
@@ -412,7 +413,7 @@ static void status_entry(struct node_disk *disk, bool tells_overdue, struct node
         .shard_count = shard_count > backup_count ? shard_count - backup_count : 0,
         .write_queue_bytes = atomic_load(&disk->write_queue_bytes),
         .fsync_count = atomic_load(&disk->fsync_count),
-        .scrub_overdue_s = tells_overdue ? scrub_overdue_s(disk) : 0,
+        .scrub_overdue_s = tells_overdue ? scrub.overdue_s : 0,
         .scrub_age_ms = pass == 0 ? UINT64_MAX : (now > pass ? now - pass : 0),
     };
 }
@@ -781,16 +782,7 @@ enum errc node_scrub_view(struct node *node, struct disk_id id, struct node_scru
     if (disk == NULL) {
         return ERRC_NOT_FOUND;
     }
-    *ret_view = (struct node_scrub_view){
-        .pass_wall_ms = atomic_load(&disk->scrub_pass_wall_ms),
-        .shards = atomic_load(&disk->scrub_shards),
-        .bytes = atomic_load(&disk->scrub_bytes),
-        .shards_there = atomic_load(&disk->shard_count),
-        .damaged = atomic_load(&disk->damage_count),
-        .bytes_per_second = atomic_load(&disk->scrub_rate),
-        .due_wall_ms = atomic_load(&disk->scrub_due_wall_ms),
-        .overdue_s = scrub_overdue_s(disk),
-    };
+    *ret_view = scrub_view(disk);
     return ERRC_OK;
 }
 
@@ -801,6 +793,7 @@ enum errc node_log_view(struct node *node, struct disk_id id, struct node_log_vi
         return ERRC_UNAVAILABLE;
     }
     *ret_view = (struct node_log_view){ .opened_ms = disk->opened_ms,
+                                        .device = disk->device,
                                         .found = disk->log_found,
                                         .written = atomic_load(&disk->log_written),
                                         .segments = atomic_load(&disk->segments->count),

@@ -33,10 +33,11 @@ struct node_disk_options {       /* a zero means the default */
     size_t index_memtable_bytes; /* 4 MiB */
     size_t index_table_bytes;    /* see kv.h */
     uint64_t hang_ms;            /* 30,000: a call of the disk or its index that takes longer fences it */
-    uint64_t stall_ms;           /* 10,000: after so long in one call, what waits for the disk is answered UNAVAILABLE */
+    uint64_t stall_ms;           /* 15,000: after so long in one call, what waits for the disk is answered UNAVAILABLE */
     uint64_t space_wait_ms;      /* 8,000: a disk is full once it has had no room, and nothing to compact, for so long */
     unsigned segment_files_max;  /* 2,048: open files of segments that are only read; more for a second */
-    uint64_t scrub_period_ms;    /* none: the scrub speeds up to complete each pass within this time of the previous one */
+    uint64_t scrub_period_ms;    /* none: a pass begins this long after the previous one began, and speeds up to end within it */
+    bool limits_scrub_reads;     /* a large disk gets a longer period: README.md, "Scrub" */
     bool is_hard_disk;           /* bytes are cheap and seeks are dear: README.md, "Hard disks" */
     bool buffered_only;          /* never O_DIRECT, even where the probe says that it works */
 };
@@ -93,18 +94,20 @@ uint64_t node_disk_dead_bytes(struct node *node, struct disk_id disk); /* that c
  * may hang: its own thread looks once a second. */
 bool node_disk_gone(struct node *node, struct disk_id disk, bool *ret_displaced);
 
-/* Starts (or goes on with) scrubbing: every shard is read and checked, again and again, at about
+/* Starts (or goes on with) scrubbing: every shard is read and checked, once in each period, at about
  * `bytes_per_second`, or faster if scrub_period_ms requires it; 0 stops.
  * A disk that is not open yet begins when it is. NOT_FOUND if the disk is not here. */
 MUST_CHECK enum errc node_scrub_start(struct node *node, struct disk_id disk, uint64_t bytes_per_second);
-/* The pass under way begins anew: what was damaged since it passed there is found in this one. NOT_FOUND: no such disk. */
+/* A pass begins at once, in place of any that is under way. NOT_FOUND: no such disk. */
 MUST_CHECK enum errc node_scrub_again(struct node *node, struct disk_id disk);
 struct node_scrub_view {
     uint64_t pass_wall_ms;         /* when the last complete pass ended; 0: there was none */
     uint64_t shards, bytes;        /* looked at in the pass under way, since its beginning or the process's start */
     uint64_t shards_there;         /* on the disk */
     uint64_t bytes_per_second;     /* that it aims at now */
-    uint64_t due_wall_ms;          /* when the pass under way should be complete; 0: there is no period */
+    uint64_t period_ms;            /* 0: there is none */
+    uint64_t next_wall_ms;         /* when the next pass begins; 0: one is under way */
+    uint64_t due_wall_ms;          /* when the pass under way, or else the next, should be complete; 0: there is no period */
     uint64_t overdue_s;            /* how long ago that was; 0: it is on time */
     uint64_t damaged;              /* shards found damaged since the process's start, by scrub or a read */
 };
@@ -113,6 +116,7 @@ MUST_CHECK enum errc node_scrub_view(struct node *node, struct disk_id disk, str
 /* How far the disk's log is, in frames, whose numbers grow over all restarts. */
 struct node_log_view {
     uint64_t opened_ms;            /* wall clock: tells one opening from another */
+    uint64_t device;               /* the st_dev of its directory then */
     uint64_t found;                /* the last frame that was there when it was opened */
     uint64_t written;              /* the last one that is durable now */
     uint64_t segments;             /* files, with those of large shards */

@@ -10,7 +10,7 @@
 #define CACHE_BYTES_DEFAULT (16u << 20)
 #define MEMTABLE_BYTES_DEFAULT (4u << 20)
 #define HANG_MS_DEFAULT 30000
-#define STALL_MS_DEFAULT 10000 /* half of what gateways give a call: those to other disks, held up by it, still have the rest */
+#define STALL_MS_DEFAULT           15000 /* more than a sleeping disk takes to spin up, and less than the 20 s that gateways give a call */
 #define SPACE_WAIT_MS_DEFAULT      8000  /* garbage collection frees an overwritten multipart object within about six seconds */
 #define SEGMENT_FILES_DEFAULT      2048  /* of NODE_DIRS_MAX disks: half of what deploy/systemd allows a process */
 #define PROBE_NAME "probe.tmp"

@@ -181,6 +181,7 @@ struct care_state {                    /* care executor */
     bool scrub_running;
     struct index_scrub scrub;
     struct index_pace pace;
+    uint64_t scrub_began_ms; /* the pass under way, by the scrub's clock. If it was restarted, pace.since_wall_ms is earlier */
     uint64_t scrub_step_ns; /* when the next step is due at the present rate */
     uint64_t scrub_seen_work, scrub_seen_ns; /* the disk's client reads and syncs at the last step, and its time */
     uint64_t scrub_saved_ns, scrub_flushed_ns;
@@ -222,9 +223,10 @@ struct node_disk {
     atomic_uint_fast64_t shard_count;
     atomic_uint_fast64_t backup_shard_count; /* among those. The status omits them, because its count is compared with records */
     atomic_uint_fast64_t fsync_count;
-    atomic_uint_fast64_t scrub_pass_wall_ms;
+    _Atomic uint64_t scrub_boot_ms;                     /* the scrub's clock, minus the monotonic one (node_scrub.c) */
+    atomic_uint_fast64_t scrub_pass_ms, scrub_next_ms;  /* node_scrub_view, by the scrub's clock */
     atomic_uint_fast64_t scrub_shards, scrub_bytes;     /* looked at in the pass under way */
-    atomic_uint_fast64_t scrub_rate, scrub_due_wall_ms; /* node_scrub_view */
+    atomic_uint_fast64_t scrub_rate, scrub_due_ms;      /* likewise */
     atomic_uint_fast64_t scrub_freed_cost;              /* of the shards that were freed since the scrub's last step */
     _Atomic uint64_t client_reads;                      /* that had to wait for the disk */
     atomic_uint_fast64_t damage_count;
@@ -384,6 +386,6 @@ void scrub_again(struct node_disk *disk);
 void scrub_opened(struct node_disk *disk);                  /* it has come into service. Any thread */
 MUST_CHECK enum errc scrub_load(struct node_disk *disk, struct error *e); /* log executor, at the start */
 uint64_t scrub_cost(const struct index_entry *entry);                     /* of checking the shard, in bytes */
-uint64_t scrub_overdue_s(const struct node_disk *disk);                   /* any thread */
+struct node_scrub_view scrub_view(const struct node_disk *disk);          /* any thread */
 
 #endif

@@ -101,8 +101,8 @@ MUST_CHECK enum errc index_scrub_decode(struct slice bytes, struct index_scrub *
 
 /* A row of its own, which older releases ignore. */
 struct index_pace {
-    uint64_t since_wall_ms; /* the period runs from here; 0: the scrub has never run */
-    uint64_t segment_end;   /* shards in segments from this number on are newer than the pass; 0: it has not begun */
+    uint64_t since_wall_ms; /* when this pass began, or between passes the last one; 0: the scrub has never run */
+    uint64_t segment_end;   /* shards in segments from this number on are newer than the pass; 0: none is under way */
     uint64_t done_cost;     /* at least so much of what is on the disk now needs no more reading in this pass */
     uint64_t shards, bytes; /* checked in this pass */
 };

@@ -2,7 +2,7 @@
 
 #define SLOW_NS          UINT64_C(250000000) /* a busy hard disk stays below this, even beside an idle SSD */
 #define SLOW_FACTOR      4
-#define SLOW_WINDOWS     2  /* a single one may be a pause of the process */
+#define SLOW_WINDOWS     3  /* the calls that one spin-up, or one pause of the process, has held up can end in two */
 #define IDLE_WINDOWS_MAX 12 /* writes avoid a slow disk, so only forgetting lets it show that it has recovered */
 
 void pace_note(struct disk_pace *pace, enum pace_kind kind, uint64_t took_ns)

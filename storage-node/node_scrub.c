@@ -3,6 +3,7 @@
  * Where it stopped is kept in the index, so that a restart goes on there; losing the last stretch is harmless.
  *
  * Each step divides the work that is left by the time that is left, so the scrub makes up for downtime and for a busy disk.
+ * Between two passes it does not touch the disk, which may then sleep.
  */
 #include "storage-node/node_disk.h"
 
@@ -10,8 +11,10 @@
 #include "common/base/mem.h"
 #include "storage-node/node_spans.h"
 
+#include <sys/param.h>
+
 #define SAVE_EVERY_NS     (30 * UINT64_C(1000000000))
-#define PASS_PAUSE_MS 30000  /* between two passes, which on a disk with little are short and end with a sync */
+#define RETRY_MS          30000 /* after a step that failed; also between two passes if there is no period */
 #define STEP_DELAY_MS_MAX 60000
 #define FIND_BYTES (64u << 10)  /* finding a shard takes as long as reading and checking so many bytes: many are small */
 #define FLUSH_EVERY_NS    (600 * UINT64_C(1000000000)) /* on an idle disk nothing else makes the cursor durable */
@@ -24,9 +27,64 @@
 #define WORK_PER_REST     3                    /* however late it is, the scrub leaves the disk alone for a quarter of the time */
 #define BUSY_GAP_NS       UINT64_C(500000000)  /* a disk is busy if it reads for clients, or syncs, more often than this */
 #define BUSY_RATE_DIVISOR 16                   /* of the least rate, while others use the disk */
+#define DAY_MS            UINT64_C(86400000)
+#define YEAR_BYTES_MAX    UINT64_C(150000000000000) /* of the 180 TB that hard disks are rated for at least; the rest is for clients */
+#define PERIOD_DAYS_MAX   90                        /* what needs longer is an array, whose disks share the reads */
+#define CLOCK_SLACK_MS    1000
+
+static uint64_t excess(uint64_t value, uint64_t bound)
+{
+    return value > bound ? value - bound : 0;
+}
+
+/* ---- time ---- */
+
+/*
+ * The scrub's clock is the wall clock of the disk's opening plus the time measured since, so that setting the wall clock neither starts
+ * nor delays a pass. All times in memory are by this clock. They are converted when they are stored or shown.
+ */
+static uint64_t clock_ms(const struct node_disk *disk)
+{
+    return atomic_load(&disk->scrub_boot_ms) + env_now_ns(disk->env) / 1000000;
+}
+
+/* 0 stays 0, which means "never". */
+static uint64_t clock_to_wall(const struct node_disk *disk, uint64_t time_ms)
+{
+    const uint64_t own_ms = clock_ms(disk), wall_ms = env_wall_ms(disk->env);
+    if (time_ms == 0 || excess(own_ms, wall_ms) + excess(wall_ms, own_ms) < CLOCK_SLACK_MS) {
+        return time_ms;
+    }
+    return MAX(excess(time_ms + wall_ms, own_ms), 1);
+}
+
+static uint64_t period_ms(const struct node_disk *disk)
+{
+    const uint64_t days = howmany(atomic_load(&disk->total_bytes), YEAR_BYTES_MAX / 365);
+    const uint64_t least_ms = disk->options.limits_scrub_reads ? MIN(days, PERIOD_DAYS_MAX) * DAY_MS : 0;
+    return MAX(disk->options.scrub_period_ms, least_ms);
+}
+
+static bool pass_is_under_way(const struct node_disk *disk)
+{
+    return disk->care.pace.segment_end != 0;
+}
+
+/* Between two passes. If it is not known when the last one began, the next is due. */
+static uint64_t next_pass_ms(const struct node_disk *disk)
+{
+    const uint64_t began_ms = disk->care.pace.since_wall_ms;
+    if (began_ms == 0) {
+        return clock_ms(disk);
+    }
+    return period_ms(disk) > 0 ? began_ms + period_ms(disk) : disk->care.scrub.pass_wall_ms + RETRY_MS;
+}
+
+/* ---- what is stored and shown ---- */
 
 struct scrub_save {
     struct log_op log;
+    bool flushes;
     struct index_scrub scrub;
     struct index_pace pace;
 };
@@ -45,20 +103,34 @@ static void save_note(struct log_op *log, struct kv_batch *batch)
     enc_free(&value);
 }
 
+static void flush_run(struct node_disk *disk, void *data)
+{
+    (void)data;
+    if (disk_readable(disk)) {
+        (void)disk_flush_index_if_room(disk); /* without it, a crash only repeats the end of the pass */
+    }
+}
+
 static void save_done(struct log_op *log, enum errc rc, struct error *e)
 {
-    (void)rc; /* the disk is out of service then */
-    (void)e;
+    (void)e; /* the disk is out of service then */
     struct node_disk *disk = log->disk;
-    mem_free(container_of(log, struct scrub_save, log));
+    struct scrub_save *save = container_of(log, struct scrub_save, log);
+    if (rc == ERRC_OK && save->flushes) {
+        disk_post(disk, disk->care_executor, flush_run, NULL);
+    }
+    mem_free(save);
     atomic_fetch_sub(&disk->pending, 1);
 }
 
-static void scrub_save(struct node_disk *disk)
+static void scrub_save(struct node_disk *disk, bool flushes)
 {
     struct scrub_save *save = mem_zalloc(sizeof(*save));
+    save->flushes = flushes;
     save->scrub = disk->care.scrub;
+    save->scrub.pass_wall_ms = clock_to_wall(disk, save->scrub.pass_wall_ms);
     save->pace = disk->care.pace;
+    save->pace.since_wall_ms = clock_to_wall(disk, save->pace.since_wall_ms);
     save->log.kind = LOG_NOTE;
     save->log.note = save_note;
     save->log.done = save_done;
@@ -70,11 +142,43 @@ static void scrub_save(struct node_disk *disk)
 static void scrub_publish(struct node_disk *disk)
 {
     const struct index_pace *pace = &disk->care.pace;
-    const uint64_t period_ms = disk->options.scrub_period_ms;
+    const bool is_under_way = pass_is_under_way(disk);
+    const uint64_t begin_ms = is_under_way ? pace->since_wall_ms : next_pass_ms(disk);
     atomic_store(&disk->scrub_shards, pace->shards);
     atomic_store(&disk->scrub_bytes, pace->bytes);
-    atomic_store(&disk->scrub_due_wall_ms, period_ms > 0 && pace->since_wall_ms > 0 ? pace->since_wall_ms + period_ms : 0);
-    atomic_store(&disk->scrub_pass_wall_ms, disk->care.scrub.pass_wall_ms);
+    atomic_store(&disk->scrub_next_ms, is_under_way ? 0 : begin_ms);
+    atomic_store(&disk->scrub_due_ms, period_ms(disk) > 0 ? begin_ms + period_ms(disk) : 0);
+    atomic_store(&disk->scrub_pass_ms, disk->care.scrub.pass_wall_ms);
+}
+
+struct node_scrub_view scrub_view(const struct node_disk *disk)
+{
+    const uint64_t due_ms = atomic_load(&disk->scrub_due_ms), next_ms = atomic_load(&disk->scrub_next_ms);
+    return (struct node_scrub_view){
+        .pass_wall_ms = clock_to_wall(disk, atomic_load(&disk->scrub_pass_ms)),
+        .shards = atomic_load(&disk->scrub_shards),
+        .bytes = atomic_load(&disk->scrub_bytes),
+        .shards_there = atomic_load(&disk->shard_count),
+        .damaged = atomic_load(&disk->damage_count),
+        .bytes_per_second = next_ms == 0 ? atomic_load(&disk->scrub_rate) : 0,
+        .period_ms = period_ms(disk),
+        .next_wall_ms = clock_to_wall(disk, next_ms),
+        .due_wall_ms = clock_to_wall(disk, due_ms),
+        .overdue_s = due_ms > 0 && disk_readable(disk) ? excess(clock_ms(disk), due_ms) / 1000 : 0,
+    };
+}
+
+/* A time in the future means that the clock is wrong now or was wrong then. Waiting for it could postpone the scrub for years. */
+static void schedule_resume(struct node_disk *disk)
+{
+    struct care_state *care = &disk->care;
+    const uint64_t now_ms = env_wall_ms(disk->env);
+    atomic_store(&disk->scrub_boot_ms, now_ms - env_now_ns(disk->env) / 1000000); /* may wrap, like the sum in clock_ms() */
+    care->scrub.pass_wall_ms = MIN(care->scrub.pass_wall_ms, now_ms);
+    if (care->pace.since_wall_ms > now_ms) {
+        care->pace.since_wall_ms = pass_is_under_way(disk) ? now_ms : 0;
+    }
+    care->scrub_began_ms = care->pace.since_wall_ms;
 }
 
 enum errc scrub_load(struct node_disk *disk, struct error *e)
@@ -90,41 +194,24 @@ enum errc scrub_load(struct node_disk *disk, struct error *e)
     if (rc == ERRC_OK) {
         rc = index_pace_decode(enc_slice(&disk->log.value), &care->pace);
     }
-    if (care->pace.since_wall_ms < care->scrub.pass_wall_ms) {
+    if (pass_is_under_way(disk) && care->pace.since_wall_ms + CLOCK_SLACK_MS < care->scrub.pass_wall_ms) {
         care->pace = (struct index_pace){ .since_wall_ms = 0 }; /* an older release has completed that pass */
     }
+    schedule_resume(disk);
     scrub_publish(disk);
     return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
 }
 
 /* ---- the pace ---- */
 
-static uint64_t excess(uint64_t value, uint64_t bound)
-{
-    return value > bound ? value - bound : 0;
-}
-
 uint64_t scrub_cost(const struct index_entry *entry)
 {
     return index_entry_log_bytes(entry) + index_entry_data_bytes(entry) + FIND_BYTES;
 }
 
-uint64_t scrub_overdue_s(const struct node_disk *disk)
-{
-    const uint64_t due_ms = atomic_load(&disk->scrub_due_wall_ms);
-    return due_ms > 0 && disk_readable(disk) ? excess(env_wall_ms(disk->env), due_ms) / 1000 : 0;
-}
-
 static void pace_update(struct node_disk *disk)
 {
     struct index_pace *pace = &disk->care.pace;
-    const uint64_t now_ms = env_wall_ms(disk->env);
-    if (pace->since_wall_ms == 0 || pace->since_wall_ms > now_ms) { /* the clock may have been set back */
-        pace->since_wall_ms = now_ms;
-    }
-    if (pace->segment_end == 0) {
-        pace->segment_end = atomic_load(&disk->segments->next);
-    }
     /* A freed shard may have been checked already. Assuming so can only make the pass end early. */
     pace->done_cost = excess(pace->done_cost, atomic_exchange(&disk->scrub_freed_cost, 0));
 }
@@ -143,13 +230,13 @@ static bool disk_was_busy(struct node_disk *disk)
 static uint64_t pace_rate(struct node_disk *disk)
 {
     const struct care_state *care = &disk->care;
-    if (disk->options.scrub_period_ms == 0) {
+    if (period_ms(disk) == 0) {
         return care->scrub_bytes_per_second;
     }
     const uint64_t least_rate = disk_was_busy(disk) ? care->scrub_bytes_per_second / BUSY_RATE_DIVISOR + 1 : care->scrub_bytes_per_second;
     const uint64_t total_cost = atomic_load(&disk->segments->live_bytes) + atomic_load(&disk->shard_count) * FIND_BYTES;
-    const uint64_t aim_ms = care->pace.since_wall_ms + disk->options.scrub_period_ms * AIM_PERCENT / 100;
-    const uint64_t left_ms = excess(aim_ms, env_wall_ms(disk->env));
+    const uint64_t aim_ms = care->pace.since_wall_ms + period_ms(disk) * AIM_PERCENT / 100;
+    const uint64_t left_ms = excess(aim_ms, clock_ms(disk));
     const uint64_t needed = left_ms > 0 ? excess(total_cost, care->pace.done_cost) * 1000 / left_ms : RATE_MAX;
     if (needed > RATE_MAX) {
         return RATE_MAX;
@@ -280,7 +367,7 @@ static void step_record(struct node_disk *disk, const struct step *step)
     care->scrub.next = step->next;
     care->pace.done_cost += step->cost + step->skipped_cost;
     if (env_now_ns(disk->env) - care->scrub_saved_ns >= SAVE_EVERY_NS) {
-        scrub_save(disk);
+        scrub_save(disk, false);
     }
     scrub_publish(disk);
 }
@@ -293,30 +380,53 @@ static void scrub_flush(struct node_disk *disk)
     }
 }
 
-/* The deadline stays: beginning again must not hide that a disk is late. */
+/* A pass under way keeps its deadline: beginning again must not hide that a disk is late. */
 static void pass_begin(struct node_disk *disk)
 {
-    disk->care.scrub.next = (struct shard_name){ .index = 0 };
-    disk->care.pace = (struct index_pace){ .since_wall_ms = disk->care.pace.since_wall_ms };
+    struct care_state *care = &disk->care;
+    care->scrub_began_ms = clock_ms(disk);
+    if (!pass_is_under_way(disk)) {
+        care->pace.since_wall_ms = care->scrub_began_ms;
+        care->scrub_flushed_ns = env_now_ns(disk->env);
+    }
+    care->scrub.next = (struct shard_name){ .index = 0 };
+    care->pace = (struct index_pace){ .since_wall_ms = care->pace.since_wall_ms, .segment_end = atomic_load(&disk->segments->next) };
+    ASSERT(pass_is_under_way(disk));
     scrub_publish(disk);
 }
 
+/* The flush makes the end durable, because nothing may touch the disk for a long time now. */
 static void pass_end(struct node_disk *disk)
 {
-    disk->care.scrub.pass_wall_ms = disk->care.pace.since_wall_ms = env_wall_ms(disk->env);
-    pass_begin(disk);
-    scrub_save(disk);
+    struct care_state *care = &disk->care;
+    care->scrub = (struct index_scrub){ .pass_wall_ms = clock_ms(disk) };
+    care->pace = (struct index_pace){ .since_wall_ms = care->scrub_began_ms };
+    scrub_publish(disk);
+    scrub_save(disk, true);
 }
 
-static uint64_t pause_ms(const struct node_disk *disk)
+static uint64_t rest_ms(const struct node_disk *disk)
 {
-    const uint64_t tenth_ms = disk->options.scrub_period_ms / 10;
-    return tenth_ms > 0 && tenth_ms < PASS_PAUSE_MS ? tenth_ms : PASS_PAUSE_MS;
+    const uint64_t next_ms = next_pass_ms(disk);
+    return excess(next_ms, clock_ms(disk));
+}
+
+static uint64_t retry_ms(const struct node_disk *disk)
+{
+    const uint64_t tenth_ms = period_ms(disk) / 10;
+    return tenth_ms > 0 && tenth_ms < RETRY_MS ? tenth_ms : RETRY_MS;
 }
 
 /* Returns the time until the next one. */
 static uint64_t scrub_step(struct node_disk *disk)
 {
+    if (!pass_is_under_way(disk) && rest_ms(disk) > 0) {
+        scrub_publish(disk); /* the period follows the size of the file system */
+        return rest_ms(disk);
+    }
+    if (!pass_is_under_way(disk)) {
+        pass_begin(disk);
+    }
     scrub_flush(disk);
     pace_update(disk);
     const uint64_t began_ns = env_now_ns(disk->env);
@@ -324,11 +434,11 @@ static uint64_t scrub_step(struct node_disk *disk)
     atomic_store(&disk->scrub_rate, rate);
     struct step step = { .count = 0 };
     if (step_run(disk, rate, &step) != ERRC_OK) {
-        return pause_ms(disk);
+        return retry_ms(disk);
     }
     if (step.ends_pass) {
         pass_end(disk);
-        return pause_ms(disk);
+        return rest_ms(disk);
     }
     step_record(disk, &step);
     return pace_delay_ms(disk, began_ns, step.cost * 1000000000 / rate);
@@ -373,7 +483,7 @@ static void scrub_set_run(struct node_disk *disk, void *data)
         timer_stop(disk->care_executor, &care->scrub_timer);
         care->scrub_running = false;
         if (disk_readable(disk)) {
-            scrub_save(disk);
+            scrub_save(disk, false);
         }
         atomic_fetch_sub(&disk->pending, 1);
     }

@@ -185,10 +185,16 @@ static FIELDS(node_shard_list_reply,
 
 /* In place of an age. A disk that is on time thus has the encoding that older releases know. */
 #define SCRUB_OVERDUE_MARK (UINT64_MAX - 0xff)
+#define DEVICE_MARK        (UINT64_MAX - 0xfe) /* likewise, for a disk whose device is known */
 
 static void scrub_state_encode(struct enc *enc, const void *in)
 {
     const struct node_disk_status_entry *entry = in;
+    if (entry->device.len > 0) {
+        enc_u64(enc, DEVICE_MARK);
+        enc_bytes(enc, entry->device);
+        enc_bytes(enc, entry->serial);
+    }
     if (entry->scrub_overdue_s > 0) {
         enc_u64(enc, SCRUB_OVERDUE_MARK);
         enc_uint(enc, entry->scrub_overdue_s);
@@ -200,6 +206,13 @@ static void scrub_state_decode(struct dec *dec, void *ret)
 {
     struct node_disk_status_entry *entry = ret;
     entry->scrub_age_ms = dec_u64(dec);
+    if (entry->scrub_age_ms == DEVICE_MARK) {
+        entry->device = dec_bytes(dec);
+        entry->serial = dec_bytes(dec);
+        entry->scrub_age_ms = dec_u64(dec);
+        dec->failed =
+            dec->failed || entry->device.len == 0 || entry->device.len > DEVICE_TEXT_BYTES_MAX || entry->serial.len > DEVICE_TEXT_BYTES_MAX;
+    }
     if (entry->scrub_age_ms == SCRUB_OVERDUE_MARK) {
         entry->scrub_overdue_s = dec_uint(dec);
         entry->scrub_age_ms = dec_u64(dec);

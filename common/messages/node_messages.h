@@ -135,7 +135,10 @@ struct node_disk_status_entry {
     uint64_t scrub_overdue_s;  /* 0: on time. Never sent to processes below LEVEL_LARGE */
     uint64_t scrub_age_ms;     /* since the last complete pass; UINT64_MAX: none yet */
     uint8_t medium, medium_source; /* only in heartbeats to voters of LEVEL_MEDIA */
+    struct slice device, serial;   /* of the block device; empty: unknown. Only in heartbeats to voters of LEVEL_DEVICES */
 };
+#define LEVEL_DEVICES         13u
+#define DEVICE_TEXT_BYTES_MAX 63 /* of `device` and of `serial` */
 static inline uint64_t disk_available_bytes(const struct node_disk_status_entry *entry)
 {
     return disk_space_available(entry->total_bytes, entry->free_bytes, entry->dead_bytes);

@@ -110,8 +110,8 @@ ALERTS = [
           f"{once('cairn_extents_unreadable')} > 0"),
     # A pass reads 8 MiB a second at most. Late: four times what that takes, and a day.
     Alert("CairnScrubLate", "warning", "1h",
-          f"The disk {DISK} last completed a scrub {TIME} ago.",
-          named(of_disks("cairn_disk_scrub_age_seconds > 4 * cairn_disk_used_bytes / 8388608 + 86400"))),
+          f"The scrub of the disk {DISK} is not catching up: it is overdue by {TIME}.",
+          named(of_disks("cairn_disk_scrub_overdue_seconds > 7 * 86400"))),
     Alert("CairnScrubOverdue", "warning", "1h",
           f"The scrub of the disk {DISK} is overdue by {TIME}.",
           named(of_disks("cairn_disk_scrub_overdue_seconds > 0"))),

@@ -51,7 +51,7 @@ struct cluster_heartbeat {
     struct cluster_duty duty;
     unsigned count;                /* of heartbeats */
     struct enc disks, head;
-    struct enc disks_with_media;
+    struct enc disks_with_media, disks_with_devices;
     struct rpc_call call;          /* to the node */
     uint64_t refused_logged_ns;    /* 0: never */
     struct tale tales[TALES_MAX];
@@ -186,6 +186,9 @@ static struct slice disks_for(const struct cluster_heartbeat *beat, struct node_
     char version[IDENTITY_TEXT_BYTES];
     unsigned level = 0;
     const bool reads_media = voter_links_program(beat->server, voter, version, &level) && level >= LEVEL_MEDIA;
+    if (reads_media && level >= LEVEL_DEVICES) {
+        return enc_slice(&beat->disks_with_devices);
+    }
     return enc_slice(reads_media ? &beat->disks_with_media : &beat->disks);
 }
 
@@ -238,8 +241,10 @@ static void on_disks(struct rpc_call *call)
     struct cluster_heartbeat *beat = call->data;
     enc_reset(&beat->disks);
     enc_reset(&beat->disks_with_media);
+    enc_reset(&beat->disks_with_devices);
     if (call->status == ERRC_OK) {
-        disk_media_add(beat->server, enc_slice(&call->reply), &beat->disks_with_media);
+        disk_media_add(beat->server, enc_slice(&call->reply), false, &beat->disks_with_media);
+        disk_media_add(beat->server, enc_slice(&call->reply), true, &beat->disks_with_devices);
         disks_for_older_voters(enc_slice(&call->reply), &beat->disks);
     }
     rpc_call_release(call);
@@ -304,6 +309,7 @@ void cluster_heartbeat_stop(struct server *server)
     server->cluster->heartbeat = NULL;
     enc_free(&beat->disks);
     enc_free(&beat->disks_with_media);
+    enc_free(&beat->disks_with_devices);
     enc_free(&beat->head);
     for (unsigned i = 0; i < TALES_MAX; i++) {
         enc_free(&beat->tales[i].head);

@@ -82,7 +82,7 @@ struct server_options {
     bool accepts_data_loss;          /* --i-accept-data-loss */
     const char *from, *endpoint, *backup; /* of a rebuild: s3://BUCKET/PREFIX (of an init: a DIR), URL, a name; NULL: not given */
     uint32_t fsck_every_s;           /* between the runs that a leading voter begins by itself */
-    uint32_t scrub_every_s;          /* each disk completes a scrub within this time */
+    uint32_t scrub_every_s;          /* between the beginnings of two passes; 0: by the disk */
     uint32_t lifecycle_day_s;        /* of lifecycle rules: 86400, or less in a test */
     double cost_per_gib_month;       /* 0: none */
     uint32_t repair_wait_s;          /* how long a voter waits for a disk before it gives it up */

@@ -118,6 +118,7 @@ enum errc data_dir_inspect(struct env *env, struct data_dir *dir, struct error *
     }
     dir->device = stat.device;
     dir->medium = medium_detect(MEDIUM_SYSFS, stat.device);
+    dir->block = medium_detect_device(MEDIUM_SYSFS, stat.device);
     dir->inode = stat.inode;
     struct superblock superblock;
     rc = superblock_read(env, dir->path, NULL, &superblock, &why);
@@ -280,6 +281,7 @@ enum errc data_dir_prepare(struct env *env, struct data_dir *dir, struct error *
         }
         dir->device = made.device;
         dir->medium = medium_detect(MEDIUM_SYSFS, made.device);
+        dir->block = medium_detect_device(MEDIUM_SYSFS, made.device);
     }
     if (dir->lock == NULL) {
         enum errc rc = dir_lock(env, dir, e);

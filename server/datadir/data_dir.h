@@ -16,6 +16,7 @@
 #include "common/base/id.h"
 #include "common/messages/metadata_history.h"
 #include "server/config/server_options.h"
+#include "server/datadir/medium_detect.h"
 
 enum data_dir_kind {
     DATA_DIR_UNKNOWN,    /* not looked at */
@@ -40,6 +41,7 @@ struct data_dir {
     unsigned damage_unnamed;      /* reports of damage in its log whose shards cannot be named, since the start */
     struct disk_id refused;       /* another disk that was here and could not be taken in: said once */
     uint8_t medium;               /* enum medium, as detected when the directory was looked at */
+    struct block_device block;    /* likewise, or when its disk returned */
     struct history_mark unchecked_mark; /* KNOWN: the one that it had when it was locked, until a leader has accepted it */
 };
 

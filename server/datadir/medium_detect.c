@@ -4,12 +4,15 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
 #define LAYERS_MAX      8
 #define ATTRIBUTE_BYTES 128
+#define VPD_HEADER_BYTES 4
 
 /* Parts of the vendor or model of devices that hide the real ones. */
 static const char *const opaque_names[] = {
@@ -17,18 +20,23 @@ static const char *const opaque_names[] = {
     "volume",  "nutanix", "lio-org", "iscsi",  "raid",  "perc", "avago",  "lsi",          "broadcom",
 };
 
-/* False if the attribute is missing or empty. */
-static bool attribute_read(int device, const char *name, char text[ATTRIBUTE_BYTES])
+/* False if the attribute is missing, or has nothing from the offset on. */
+static bool attribute_read_from(int device, const char *name, off_t offset, char text[ATTRIBUTE_BYTES])
 {
     const int fd = openat(device, name, O_RDONLY | O_CLOEXEC);
     text[0] = '\0';
     if (fd < 0) {
         return false;
     }
-    const ssize_t len = read(fd, text, ATTRIBUTE_BYTES - 1);
+    const ssize_t len = pread(fd, text, ATTRIBUTE_BYTES - 1, offset);
     (void)close(fd);
     text[len > 0 ? len : 0] = '\0';
     return len > 0;
+}
+
+static bool attribute_read(int device, const char *name, char text[ATTRIBUTE_BYTES])
+{
+    return attribute_read_from(device, name, 0, text);
 }
 
 /* virtio, Xen, loop and network block devices have no model. */
@@ -103,4 +111,102 @@ uint8_t medium_detect(const char *sysfs, uint64_t device)
     const uint8_t medium = device_medium(AT_FDCWD, path, 0);
     mem_free(path);
     return medium;
+}
+
+/* ---- the device ---- */
+
+/* Drives pad their serial numbers with spaces, and nothing else about the bytes is certain. */
+static void printable_copy(char *target, size_t size, const char *text)
+{
+    size_t len = 0;
+    for (text += strspn(text, " "); *text >= ' ' && *text <= '~' && len + 1 < size; text++) {
+        target[len++] = *text;
+    }
+    while (len > 0 && target[len - 1] == ' ') {
+        len--;
+    }
+    target[len] = '\0';
+}
+
+/* NVMe, virtio, and SCSI with SATA and USB. The kernel keeps a copy of the SCSI page, so reading it wakes no disk. */
+static void serial_read(const char *path, struct block_device *ret)
+{
+    char text[ATTRIBUTE_BYTES];
+    const int device = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (device < 0) {
+        return;
+    }
+    if (attribute_read(device, "device/serial", text) || attribute_read(device, "serial", text) ||
+        attribute_read_from(device, "device/vpd_pg80", VPD_HEADER_BYTES, text)) {
+        printable_copy(ret->serial, sizeof(ret->serial), text);
+    }
+    (void)close(device);
+}
+
+/* Gives the real path of PATH/NAME, or NULL if there is none. */
+static char *path_resolve(const char *path, const char *name)
+{
+    char *joined = mem_format("%s/%s", path, name);
+    char resolved[PATH_MAX];
+    const bool exists = realpath(joined, resolved) != NULL;
+    mem_free(joined);
+    return exists ? mem_strdup(resolved) : NULL;
+}
+
+static char *disk_find(const char *parent, const char *name, unsigned layer);
+
+/* Gives the disk that all members of the device lie on, as two partitions may. NULL: it has no members, or they lie on several. */
+static char *members_disk_find(const char *path, unsigned layer) /* NOLINT(misc-no-recursion) */
+{
+    char *folder = mem_format("%s/slaves", path), *common = NULL;
+    DIR *members = opendir(folder);
+    bool differ = false;
+    for (const struct dirent *entry; members != NULL && !differ && (entry = readdir(members)) != NULL;) {
+        if (entry->d_name[0] != '.') {
+            char *disk = disk_find(folder, entry->d_name, layer + 1);
+            differ = disk == NULL || (common != NULL && strcmp(common, disk) != 0);
+            mem_free(common);
+            common = disk;
+        }
+    }
+    if (members != NULL) {
+        (void)closedir(members);
+    }
+    mem_free(folder);
+    if (differ) {
+        mem_free(common);
+        return NULL;
+    }
+    return common;
+}
+
+/* Gives the path in sysfs of what medium_detect_device() names, or NULL. */
+static char *disk_find(const char *parent, const char *name, unsigned layer) /* NOLINT(misc-no-recursion) */
+{
+    char *path = layer < LAYERS_MAX ? path_resolve(parent, name) : NULL;
+    if (path == NULL) {
+        return NULL;
+    }
+    char *partition = path_resolve(path, "partition");
+    char *below = partition != NULL ? disk_find(path, "..", layer + 1) : members_disk_find(path, layer);
+    mem_free(partition);
+    if (below == NULL) {
+        return path;
+    }
+    mem_free(path);
+    return below;
+}
+
+struct block_device medium_detect_device(const char *sysfs, uint64_t device)
+{
+    struct block_device found = { .name = "" };
+    char *name = mem_format("dev/block/%u:%u", major(device), minor(device));
+    char *path = disk_find(sysfs, name, 0);
+    if (path != NULL) {
+        printable_copy(found.name, sizeof(found.name), strrchr(path, '/') + 1);
+        serial_read(path, &found);
+    }
+    mem_free(path);
+    mem_free(name);
+    return found;
 }

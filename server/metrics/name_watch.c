@@ -8,6 +8,8 @@
 #include "features/service/cluster_duty.h"
 #include "gateway/access/identity_login.h"
 #include "gateway/s3/metric_text.h"
+#include "server/cluster/cluster.h"
+#include "server/cluster/disks/disk_media.h"
 #include "server/metrics/usage_tally.h"
 #include "server/server.h"
 
@@ -145,7 +147,8 @@ static void buckets_ask(struct name_watch *watch)
     ask(watch, &query, on_buckets);
 }
 
-static void disk_write(const struct meta_cluster_reply *map, const struct meta_disk *disk, struct enc *out)
+static void disk_write(const struct meta_cluster_reply *map, const struct meta_disk *disk, const struct block_device *device,
+                       struct enc *out)
 {
     const struct meta_node *node = meta_cluster_node(map, disk->node);
     char id[ID_HEX_BYTES];
@@ -154,7 +157,27 @@ static void disk_write(const struct meta_cluster_reply *map, const struct meta_d
     metric_text_label(out, node != NULL ? node->name : SLICE_EMPTY);
     enc_format(out, "\",path=\"");
     metric_text_label(out, disk->path);
+    enc_format(out, "\",device=\"");
+    metric_text_label(out, slice_str(device->name));
+    enc_format(out, "\",serial=\"");
+    metric_text_label(out, slice_str(device->serial));
     enc_format(out, "\"} 1\n");
+}
+
+static void disks_write(struct server *server, const struct meta_cluster_reply *map, struct enc *out)
+{
+    struct disk_reports reports = { .texts = NULL };
+    if (server->cluster != NULL) {
+        cluster_disk_reports(server, &reports);
+    }
+    metric_text_family(out, "cairn_disk_info", "gauge", "Always 1. The labels give a disk's node, path, block device and serial number.");
+    for (const struct meta_disk *disk = map->disks; disk < map->disks + map->disk_count; disk++) {
+        if (disk->state != META_DISK_REMOVED) {
+            const struct block_device device = disk_device_of(server, disk->id, disk_reports_find(&reports, disk->id));
+            disk_write(map, disk, &device, out);
+        }
+    }
+    disk_reports_free(&reports);
 }
 
 static void on_map(struct meta_op *op)
@@ -162,12 +185,7 @@ static void on_map(struct meta_op *op)
     struct name_watch *watch = op->data;
     if (op->status == ERRC_OK) {
         struct enc text = ENC_INIT;
-        metric_text_family(&text, "cairn_disk_info", "gauge", "Always 1. The labels give a disk's node and path.");
-        for (uint32_t i = 0; i < op->cluster.disk_count; i++) {
-            if (op->cluster.disks[i].state != META_DISK_REMOVED) {
-                disk_write(&op->cluster, &op->cluster.disks[i], &text);
-            }
-        }
+        disks_write(watch->server, &op->cluster, &text);
         text_replace(watch, &watch->disks, text);
     }
     if (answer_end(watch)) {

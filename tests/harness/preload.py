@@ -25,3 +25,13 @@ def slow_disk(folder: str | Path, switch: str | Path, syncs: bool = False) -> di
     """While the file `switch` holds "MILLISECONDS DIRECTORY", the reads below that directory are slow, or its syncs instead."""
     kind = {"CAIRN_SLOW_SYNCS": "1"} if syncs else {}
     return {**preloaded(folder, ROOT / "tests/durability/slow_disk.c"), "CAIRN_SLOW_FILE": str(switch), **kind}
+
+
+def sleeping_disks(folder: str | Path) -> dict[str, str]:
+    """While a file DIR.asleep exists, the disk at DIR needs over ten seconds to spin up."""
+    return preloaded(folder, ROOT / "tests/durability/sleeping_disk.c")
+
+
+def leaping_time(folder: str | Path, switch: str | Path) -> dict[str, str]:
+    """As many more seconds have passed as the file `switch` has bytes."""
+    return {**preloaded(folder, ROOT / "tests/chaos/time_leap.c"), "TIME_LEAP_FILE": str(switch)}

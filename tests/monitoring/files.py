@@ -108,7 +108,7 @@ def process_and_tenants_are_as_they_are(world):
     up = world.up(world.dirs(1), "--metrics-names", "--cost-per-gib-month", "0.02", wrap=one_core)
     text = until("a look at the buckets", lambda: "\ncairn_account_bytes" in (text := up.http("/metrics")[1]) and text)
     has(text, ['\ncairn_account_bytes{account="root"} 1234\n', '\ncairn_bucket_objects{account="root",bucket="bucket"} 1\n',
-               "\ncairn_cost_per_gib_month 0.02\n", "\ncairn_metadata_leader 1\n", f'path="{world.dirs(1)[0]}"}} 1\n'], "/metrics")
+               "\ncairn_cost_per_gib_month 0.02\n", "\ncairn_metadata_leader 1\n", f'path="{world.dirs(1)[0]}",device="'], "/metrics")
     value = {name: float(number) for name, number in re.findall(r"^(\w+) (\S+)$", text, re.MULTILINE)}
     true(0 < value["cairn_process_cores"] <= 1 and began - 2 <= value["process_start_time_seconds"] <= time.time(), f"{value}")
     true(0 < value["process_cpu_seconds_total"] < time.time() - began and 3 < value["process_open_fds"] < value["process_max_fds"], f"{value}")

@@ -17,23 +17,23 @@ tests:
               summary: "Compaction at v1 is falling behind, so writes are throttled."
               runbook: reference/alerts.md#cairnmetadatadiskslow
 
-  - name: ten days without a scrub are late for 1 GB, and not for 10 TB
+  - name: a scrub that is ten days overdue is late, and one that rests for ten days is not
     interval: 1m
     input_series:
       - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v1"}', values: '1x70'}
       - {series: 'cairn_disk_info{cairn="a",job="j",instance="v1",disk="small",node="s1",path="/d1"}', values: '1x70'}
       - {series: 'cairn_disk_info{cairn="a",job="j",instance="v1",disk="large",node="s1",path="/d2"}', values: '1x70'}
-      - {series: 'cairn_disk_used_bytes{cairn="a",job="j",instance="v1",disk="small"}', values: '1e9x70'}
-      - {series: 'cairn_disk_used_bytes{cairn="a",job="j",instance="v1",disk="large"}', values: '1e13x70'}
+      - {series: 'cairn_disk_scrub_overdue_seconds{cairn="a",job="j",instance="v1",disk="small"}', values: '0x70'}
+      - {series: 'cairn_disk_scrub_overdue_seconds{cairn="a",job="j",instance="v1",disk="large"}', values: '864000x70'}
       - {series: 'cairn_disk_scrub_age_seconds{cairn="a",job="j",instance="v1",disk="small"}', values: '864000x70'}
       - {series: 'cairn_disk_scrub_age_seconds{cairn="a",job="j",instance="v1",disk="large"}', values: '864000x70'}
     alert_rule_test:
       - eval_time: 65m
         alertname: CairnScrubLate
         exp_alerts:
-          - exp_labels: {cairn: a, disk: small, node: s1, path: /d1, severity: warning}
+          - exp_labels: {cairn: a, disk: large, node: s1, path: /d2, severity: warning}
             exp_annotations:
-              summary: The disk s1:/d1 last completed a scrub 10d 0h 0m 0s ago.
+              summary: "The scrub of the disk s1:/d2 is not catching up: it is overdue by 10d 0h 0m 0s."
               runbook: reference/alerts.md#cairnscrublate
 
   - name: a scrub that has missed its period is overdue

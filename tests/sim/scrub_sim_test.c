@@ -1,5 +1,6 @@
 /*
- * Goal: each pass of the scrub ends within the period, without hurrying more than it must, and a late one says so.
+ * Goal: each pass of the scrub ends within the period, without hurrying more than it must, and a late one says so. The next begins
+ * one period after it began.
  *
  * Method: one disk on a simulated machine. The scrub's lowest rate is one byte a second, so the period alone sets the pace.
  */
@@ -107,7 +108,107 @@ static void passes_are_spread_over_the_period(void **state)
     env_sim_run_ms(sim, PERIOD_MS * 4 / 10);
     assert_in_range(view().shards, SHARDS * 4 / 10, SHARDS * 6 / 10);
     pass_ends_in_time(began_ms);
-    pass_ends_in_time(view().pass_wall_ms);
+    pass_ends_in_time(began_ms + PERIOD_MS);
+}
+
+static void run_until_pass_ends(void)
+{
+    do {
+        env_sim_run_ms(sim, 1000);
+    } while (view().next_wall_ms == 0);
+}
+
+/* Ends the pass that setup() has begun within seconds. */
+static void pass_hurry(void)
+{
+    assert_int_equal(node_scrub_start(client.node, client.disk, 8u << 20), ERRC_OK);
+    run_until_pass_ends();
+}
+
+/* Runs at the lowest rate until a pass is under way, and returns how long that took. */
+static uint64_t rest_measure_ms(void)
+{
+    const uint64_t from_ns = env_now_ns(env_sim_env(sim));
+    scrub_start();
+    do {
+        assert_int_equal(view().overdue_s, 0);
+        env_sim_run_ms(sim, 1000);
+    } while (view().next_wall_ms != 0);
+    return (env_now_ns(env_sim_env(sim)) - from_ns) / 1000000;
+}
+
+static void power_cut(void)
+{
+    struct env_sim *clone = env_sim_crash_clone(sim, 2);
+    stop();
+    env_sim_destroy(sim);
+    sim = clone;
+    start();
+}
+
+static void a_pass_begins_one_period_after_the_last_began(void **state)
+{
+    (void)state;
+    run_until_pass_ends();
+    assert_in_range(view().next_wall_ms - began_ms, PERIOD_MS, PERIOD_MS + 1000);
+    (void)rest_measure_ms();
+    assert_in_range(env_wall_ms(env_sim_env(sim)) - began_ms, PERIOD_MS, PERIOD_MS + 3000);
+}
+
+static void restarts_and_power_cuts_do_not_end_the_rest(void **state)
+{
+    (void)state;
+    pass_hurry();
+    env_sim_run_ms(sim, 1000);
+    const uint64_t next_ms = view().next_wall_ms;
+    power_cut();
+    assert_int_equal(view().next_wall_ms, next_ms);
+    stop();
+    env_sim_machine_wall(env_sim_env(sim), PERIOD_MS / 2);
+    start();
+    assert_in_range(rest_measure_ms(), PERIOD_MS * 4 / 10, PERIOD_MS / 2);
+}
+
+static void setting_the_clock_neither_begins_nor_delays_a_pass(void **state)
+{
+    (void)state;
+    static const int64_t shifts_ms[] = { 100 * (int64_t)PERIOD_MS, -100 * (int64_t)PERIOD_MS };
+    for (size_t i = 0; i < sizeof(shifts_ms) / sizeof(shifts_ms[0]); i++) {
+        pass_hurry();
+        env_sim_machine_wall(env_sim_env(sim), shifts_ms[i]);
+        assert_in_range(view().next_wall_ms - env_wall_ms(env_sim_env(sim)), PERIOD_MS * 9 / 10, PERIOD_MS);
+        assert_in_range(rest_measure_ms(), PERIOD_MS * 9 / 10, PERIOD_MS + 2000);
+    }
+}
+
+static void a_start_with_a_wrong_clock_costs_one_pass(void **state)
+{
+    (void)state;
+    static const int64_t shifts_ms[] = { 100 * (int64_t)PERIOD_MS, -100 * (int64_t)PERIOD_MS };
+    for (size_t i = 0; i < sizeof(shifts_ms) / sizeof(shifts_ms[0]); i++) {
+        pass_hurry();
+        stop();
+        env_sim_machine_wall(env_sim_env(sim), shifts_ms[i]);
+        start();
+        scrub_start();
+        env_sim_run_ms(sim, 1000);
+        assert_int_equal(view().next_wall_ms, 0);
+        assert_int_equal(view().overdue_s, 0);
+    }
+    pass_hurry();
+    assert_in_range(rest_measure_ms(), PERIOD_MS * 9 / 10, PERIOD_MS + 2000);
+}
+
+static void a_request_ends_the_rest_and_begins_a_period(void **state)
+{
+    (void)state;
+    pass_hurry();
+    env_sim_run_ms(sim, PERIOD_MS / 2);
+    const uint64_t asked_ms = env_wall_ms(env_sim_env(sim));
+    assert_int_equal(node_scrub_again(client.node, client.disk), ERRC_OK);
+    run_until_pass_ends();
+    assert_in_range(view().pass_wall_ms, asked_ms, asked_ms + 10000);
+    assert_in_range(view().next_wall_ms - asked_ms, PERIOD_MS, PERIOD_MS + 1000);
 }
 
 static void downtime_is_made_up_for(void **state)
@@ -129,11 +230,7 @@ static void a_power_cut_loses_minutes_of_progress(void **state)
     (void)state;
     env_sim_run_ms(sim, PERIOD_MS * 4 / 10);
     const struct node_scrub_view before = view();
-    struct env_sim *clone = env_sim_crash_clone(sim, 2);
-    stop();
-    env_sim_destroy(sim);
-    sim = clone;
-    start();
+    power_cut();
     assert_in_range(view().shards, before.shards / 2, before.shards);
     assert_int_equal(view().due_wall_ms, before.due_wall_ms);
 }
@@ -207,6 +304,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(passes_are_spread_over_the_period, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_pass_begins_one_period_after_the_last_began, setup, teardown),
+        cmocka_unit_test_setup_teardown(restarts_and_power_cuts_do_not_end_the_rest, setup, teardown),
+        cmocka_unit_test_setup_teardown(setting_the_clock_neither_begins_nor_delays_a_pass, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_start_with_a_wrong_clock_costs_one_pass, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_request_ends_the_rest_and_begins_a_period, setup, teardown),
         cmocka_unit_test_setup_teardown(downtime_is_made_up_for, setup, teardown),
         cmocka_unit_test_setup_teardown(a_power_cut_loses_minutes_of_progress, setup, teardown),
         cmocka_unit_test_setup_teardown(writers_do_not_delay_it, setup, teardown),

@@ -15,6 +15,11 @@
 
 /* ---- of this process's disks ---- */
 
+static json_int_t seconds_until(uint64_t then_ms, uint64_t now_ms)
+{
+    return then_ms > now_ms ? (json_int_t)((then_ms - now_ms) / 1000) : 0;
+}
+
 static json_t *disk_json(struct server *server, const struct node_scrub_view *view, const struct data_dir *dir)
 {
     uint64_t now_ms = env_wall_ms(server->env);
@@ -29,7 +34,9 @@ static json_t *disk_json(struct server *server, const struct node_scrub_view *vi
     json_number_set(json, "bytes_checked", view->bytes);
     json_number_set(json, "shards", view->shards_there);
     json_number_set(json, "damaged_shards", view->damaged);
-    json_number_set(json, "period_seconds", server->options.scrub_every_s);
+    json_number_set(json, "period_seconds", view->period_ms / 1000);
+    (void)json_object_set_new(json, "next_pass_in_seconds",
+                              view->next_wall_ms == 0 ? json_null() : json_integer(seconds_until(view->next_wall_ms, now_ms)));
     json_number_set(json, "due_in_seconds", view->due_wall_ms > now_ms ? (view->due_wall_ms - now_ms) / 1000 : 0);
     json_number_set(json, "overdue_seconds", view->overdue_s);
     json_number_set(json, "target_bytes_per_second", view->bytes_per_second);

@@ -23,6 +23,7 @@
 #include "server/cluster/cluster_clock.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/disks/cluster_stand_in.h"
+#include "server/cluster/disks/disk_media.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_journal.h"
 #include "server/cluster/roles/server_node.h"
@@ -91,6 +92,9 @@ static json_t *disk_json(struct server *server, const struct meta_cluster_reply 
     json_medium_set(json, disk->medium);
     (void)json_object_set_new(json, "medium_source",
                               disk->medium != MEDIUM_ANY ? json_string(medium_source_name(disk->medium_source)) : json_null());
+    const struct block_device device = disk_device_of(server, disk->id, entry);
+    (void)json_object_set_new(json, "device", device.name[0] != '\0' ? json_string(device.name) : json_null());
+    (void)json_object_set_new(json, "serial", device.serial[0] != '\0' ? json_string(device.serial) : json_null());
     const struct node_disk_status_entry none = { .scrub_age_ms = UINT64_MAX };
     entry = entry != NULL ? entry : &none;
     char waits[STAND_IN_TEXT_BYTES] = "";

@@ -117,6 +117,8 @@ types:
     needs_attention: boolean -- True if the disk is offline, draining, at least 85% full, or may be missing shards.
     medium: Medium | null -- Null if it is unknown.
     medium_source: enum(detected, option, command) | null
+    device: string | null -- The kernel's name for the block device, such as `sda`. Null if it is unknown, or the disk's node is silent.
+    serial: string | null -- Its serial number. Null in the same cases, and if the device consists of several disks.
     filesystem: string | null -- It is equal for disks on one file system, each of which reports all of its space. Null if it is unknown,
       as in a cluster.
     total_bytes, free_bytes, used_bytes, dead_bytes, shards, write_queue_bytes, fsyncs: integer
@@ -159,9 +161,10 @@ types:
     age_seconds: integer | null -- The time since the last complete pass, or null if there was none.
     shards_checked, bytes_checked: integer -- In the current pass.
     damaged_shards: integer -- Shards that scrubs or reads have found damaged since the process started.
-    period_seconds?: integer -- The `--scrub-every` of the disk's process.
-    due_in_seconds?, overdue_seconds?: integer -- The time until the current pass should be complete, and the time since then. At least
-      one is 0.
+    period_seconds?: integer -- The `--scrub-every` of the disk's process, or the default for this disk.
+    next_pass_in_seconds?: integer | null -- The time until the next pass begins, or null while one is under way.
+    due_in_seconds?, overdue_seconds?: integer -- The time until the current pass, or else the next, should be complete, and the time
+      since then. At least one is 0.
     target_bytes_per_second?: integer -- The rate that the scrub aims at, counting 64 KiB extra for each shard.
 
   RepairCounts:

@@ -6,6 +6,8 @@
 #include "server/cluster/disks/cluster_watch.h"
 #include "server/config/medium_option.h"
 
+#include <stdio.h>
+
 /* The option names a directory as it was given, which may be a link or a relative path. */
 struct disk_medium disk_medium_of_dir(const struct server *server, const struct data_dir *dir)
 {
@@ -35,18 +37,70 @@ static struct disk_medium own_medium(struct server *server, struct disk_id id)
     return found;
 }
 
-void disk_media_add(struct server *server, struct slice report, struct enc *out)
+_Static_assert(sizeof(struct block_device) / 2 == DEVICE_TEXT_BYTES_MAX + 1, "a heartbeat has room for the name and the serial number");
+
+static struct block_device own_device(struct server *server, struct disk_id id)
+{
+    struct block_device found = { .name = "" };
+    (void)pthread_mutex_lock(&server->dirs_lock);
+    for (unsigned i = 0; i < server->dirs.count; i++) {
+        if (server->dirs.dirs[i].kind == DATA_DIR_KNOWN && disk_id_equal(server->dirs.dirs[i].disk, id)) {
+            found = server->dirs.dirs[i].block;
+        }
+    }
+    (void)pthread_mutex_unlock(&server->dirs_lock);
+    return found;
+}
+
+void disk_media_add(struct server *server, struct slice report, bool with_devices, struct enc *out)
 {
     struct node_disk_status_reply *disks = mem_alloc(sizeof(*disks));
     if (node_disk_status_reply_decode(report, disks) == ERRC_OK) {
+        struct block_device *devices = mem_zalloc((disks->count + 1) * sizeof(*devices));
         for (uint32_t i = 0; i < disks->count; i++) {
-            const struct disk_medium own = own_medium(server, disks->entries[i].disk);
-            disks->entries[i].medium = own.medium;
-            disks->entries[i].medium_source = own.source;
+            struct node_disk_status_entry *entry = &disks->entries[i];
+            const struct disk_medium own = own_medium(server, entry->disk);
+            entry->medium = own.medium;
+            entry->medium_source = own.source;
+            if (with_devices) {
+                devices[i] = own_device(server, entry->disk);
+                entry->device = slice_str(devices[i].name);
+                entry->serial = slice_str(devices[i].serial);
+            }
         }
         node_disk_status_reply_encode(out, disks);
+        mem_free(devices);
     }
     mem_free(disks);
+}
+
+void disk_device_renew(struct server *server, struct disk_id disk)
+{
+    struct node_log_view view;
+    if (node_log_view(server->node, disk, &view) != ERRC_OK) {
+        return;
+    }
+    const struct block_device found = medium_detect_device(MEDIUM_SYSFS, view.device);
+    (void)pthread_mutex_lock(&server->dirs_lock);
+    for (unsigned i = 0; i < server->dirs.count; i++) {
+        if (disk_id_equal(server->dirs.dirs[i].disk, disk)) {
+            server->dirs.dirs[i].block = found;
+        }
+    }
+    (void)pthread_mutex_unlock(&server->dirs_lock);
+}
+
+struct block_device disk_device_of(struct server *server, struct disk_id disk, const struct node_disk_status_entry *entry)
+{
+    if (server->cluster == NULL) {
+        return own_device(server, disk);
+    }
+    struct block_device found = { .name = "" };
+    if (entry != NULL && entry->device.len > 0) {
+        (void)snprintf(found.name, sizeof(found.name), "%.*s", (int)entry->device.len, (const char *)entry->device.data);
+        (void)snprintf(found.serial, sizeof(found.serial), "%.*s", (int)entry->serial.len, (const char *)entry->serial.data);
+    }
+    return found;
 }
 
 struct report_search {

@@ -8,6 +8,8 @@
 #define SERVER_CLUSTER_DISKS_DISK_MEDIA_H
 
 #include "common/messages/metadata_messages.h"
+#include "server/cluster/disks/disk_reports.h"
+#include "server/datadir/medium_detect.h"
 
 struct data_dir;
 struct server;
@@ -18,8 +20,12 @@ struct disk_medium {
 
 /* From --medium, or else as detected. */
 struct disk_medium disk_medium_of_dir(const struct server *server, const struct data_dir *dir);
-/* Copies this process's encoded node_disk_status_reply, and adds the media. Any thread. */
-void disk_media_add(struct server *server, struct slice report, struct enc *out);
+/* Copies this process's encoded node_disk_status_reply, and adds the media, and on request the block devices. Any thread. */
+void disk_media_add(struct server *server, struct slice report, bool with_devices, struct enc *out);
+/* A disk that has returned may have another device than before. Any thread. */
+void disk_device_renew(struct server *server, struct disk_id disk);
+/* A single server knows it from its directories, and needs no entry. In a cluster it is unknown without one. Any thread. */
+struct block_device disk_device_of(struct server *server, struct disk_id disk, const struct node_disk_status_entry *entry);
 
 /* The rest run on the leader, under topology_lock. */
 

@@ -17,6 +17,7 @@
 #include <string.h>
 
 #define UPLOADS_SPARE_BYTES (64u << 20) /* repair, and cells rounded up */
+#define SCRUB_EVERY_S_DEFAULT (14u * 86400)
 
 enum errc server_class_record(struct server *server, struct error *e)
 {
@@ -38,9 +39,12 @@ uint64_t server_uploads_bytes_max(void)
 
 struct node_disk_config server_disk_config(const struct server *server, const struct data_dir *dir)
 {
-    struct node_disk_options options = disk_sizing(host_resources(), server->dirs.count, disk_medium_of_dir(server, dir).medium);
+    const uint8_t medium = disk_medium_of_dir(server, dir).medium;
+    const uint32_t given_s = server->options.scrub_every_s;
+    struct node_disk_options options = disk_sizing(host_resources(), server->dirs.count, medium);
     options.queue_bytes_max = server_uploads_bytes_max();
-    options.scrub_period_ms = server->options.scrub_every_s * UINT64_C(1000);
+    options.scrub_period_ms = (given_s > 0 ? given_s : SCRUB_EVERY_S_DEFAULT) * UINT64_C(1000);
+    options.limits_scrub_reads = given_s == 0 && (medium == MEDIUM_HDD || medium == MEDIUM_ANY); /* pools and RAID hide hard disks */
     return (struct node_disk_config){ .id = dir->disk, .path = dir->path, .options = options };
 }
 

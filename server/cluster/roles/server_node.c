@@ -3,12 +3,13 @@
  *
  * What its disks and its scrub tell goes to whoever is in this process: voter, map and background work may be missing.
  */
+#include "server/cluster/roles/server_node.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/damage_report.h"
+#include "server/cluster/disks/disk_media.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_disks.h"
-#include "server/cluster/roles/server_node.h"
 #include "server/server.h"
 
 #include <stdio.h>
@@ -64,6 +65,7 @@ static bool disk_is_back(struct server *server, struct disk_id disk, enum disk_s
 static void disk_resume(struct server *server, struct disk_id disk, const char *path)
 {
     LOG_INFO(log_event("disk_returned"), log_text("path", path));
+    disk_device_renew(server, disk);
     if (node_scrub_start(server->node, disk, SERVER_SCRUB_BYTES_PER_SECOND) != ERRC_OK) {
         LOG_WARN(log_event("scrub_not_started"), log_text("path", path));
     }

@@ -149,7 +149,7 @@ static struct id_table disks_copy(const struct id_table *disks)
         const struct node_disk_status_entry *entry = id_table_at(disks, i);
         struct node_disk_status_entry *copy = id_table_put(&copies, entry->disk.bytes, sizeof(*copy));
         *copy = *entry;
-        copy->path = copy->reason = SLICE_EMPTY;
+        copy->path = copy->reason = copy->device = copy->serial = SLICE_EMPTY;
     }
     return copies;
 }

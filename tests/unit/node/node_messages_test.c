@@ -99,6 +99,9 @@ static void every_message_round_trips(void **state)
     ROUND_TRIP(node_disk_status_reply, status_reply);
     status_reply->entries[0].scrub_overdue_s = 300;
     ROUND_TRIP(node_disk_status_reply, status_reply);
+    status_reply->entries[0].device = status_reply->entries[1].device = slice_str("sda");
+    status_reply->entries[0].serial = slice_str("ZVT0ABCD");
+    ROUND_TRIP(node_disk_status_reply, status_reply);
     mem_free(status_reply);
 }
 

@@ -46,6 +46,7 @@ static void only_a_lasting_outlier_is_slow(void **state)
         for (enum pace_kind kind = PACE_READ; kind < PACE_KINDS; kind++) {
             struct disk_pace disks[DISKS_MAX] = { 0 };
             assert_int_equal(window_pass(disks, cases[i].count, kind, cases[i].took_ms), 0);
+            assert_int_equal(window_pass(disks, cases[i].count, kind, cases[i].took_ms), 0); /* one spin-up can reach into two */
             assert_int_equal(window_pass(disks, cases[i].count, kind, cases[i].took_ms), cases[i].slow);
             assert_int_equal(window_pass(disks, cases[i].count, kind, (const unsigned[]){ 1, 1, 1, 1 }), 0);
         }
@@ -56,6 +57,7 @@ static void slow_syncs_are_remembered_for_a_minute_despite_quick_reads(void **st
 {
     (void)state;
     struct disk_pace disks[2] = { 0 };
+    (void)window_pass(disks, 2, PACE_SYNC, (const unsigned[]){ 900, 1 });
     (void)window_pass(disks, 2, PACE_SYNC, (const unsigned[]){ 900, 1 });
     unsigned slow = window_pass(disks, 2, PACE_SYNC, (const unsigned[]){ 900, 1 });
     for (uint64_t passed_ns = 0; passed_ns < 60000 * NS_PER_MS; passed_ns += PACE_WINDOW_NS) {

@@ -42,6 +42,13 @@ static const char *const mock_sysfs[] = {
     "dm-2/slaves/vda>vda",
     "dm-2/slaves/sdb>sdb",
     "dm-3/slaves/dm-3>dm-3",
+    "dm-4/slaves/sda1>sda/sda1",
+    "dm-4/slaves/sda2>sda/sda2",
+    "sda/sda2/partition=2",
+    "sda/device/vpd_pg80=\001\200\001\014    ZVT0ABCD",
+    "nvme0n1/device/serial=S6CKNE0T   ",
+    "sdb/device/serial=A\033[2J",
+    "vda/serial=volume-7",
 };
 
 static void entry_make(const char *root, const char *entry)
@@ -77,10 +84,21 @@ static void devices_are_followed_through_their_layers(void **state)
     static const struct {
         const char *device;
         uint8_t medium;
+        const char *disk, *serial;
     } cases[] = {
-        { "sda", MEDIUM_HDD },   { "sda/sda1", MEDIUM_HDD }, { "sdb", MEDIUM_SSD },     { "sdc", MEDIUM_ANY },
-        { "vda", MEDIUM_ANY },   { "nvme0n1", MEDIUM_NVME }, { "nvme1n1", MEDIUM_ANY }, { "dm-0", MEDIUM_HDD },
-        { "dm-1", MEDIUM_NVME }, { "dm-2", MEDIUM_ANY },     { "dm-3", MEDIUM_ANY },    { "missing", MEDIUM_ANY },
+        { "sda", MEDIUM_HDD, "sda", "ZVT0ABCD" },
+        { "sda/sda1", MEDIUM_HDD, "sda", "ZVT0ABCD" },
+        { "sdb", MEDIUM_SSD, "sdb", "A" },
+        { "sdc", MEDIUM_ANY, "sdc", "" },
+        { "vda", MEDIUM_ANY, "vda", "volume-7" },
+        { "nvme0n1", MEDIUM_NVME, "nvme0n1", "S6CKNE0T" },
+        { "nvme1n1", MEDIUM_ANY, "nvme1n1", "" },
+        { "dm-0", MEDIUM_HDD, "md0", "" },
+        { "dm-1", MEDIUM_NVME, "nvme0n1", "S6CKNE0T" },
+        { "dm-2", MEDIUM_ANY, "dm-2", "" },
+        { "dm-3", MEDIUM_ANY, "dm-3", "" },
+        { "dm-4", MEDIUM_HDD, "sda", "ZVT0ABCD" },
+        { "missing", MEDIUM_ANY, "", "" },
     };
     char root[] = "/tmp/cairn-sysfs-XXXXXX";
     (void)state;
@@ -93,6 +111,9 @@ static void devices_are_followed_through_their_layers(void **state)
         entry_make(root, link);
         mem_free(link);
         assert_int_equal(medium_detect(root, makedev(259, i)), cases[i].medium);
+        const struct block_device found = medium_detect_device(root, makedev(259, i));
+        assert_string_equal(found.name, cases[i].disk);
+        assert_string_equal(found.serial, cases[i].serial);
     }
     assert_int_equal(nftw(root, entry_remove, 8, FTW_DEPTH | FTW_PHYS), 0);
 }

@@ -15,6 +15,8 @@ static const char *due_text(const json_t *disk, char text[DUE_TEXT_BYTES])
     }
     if (format_number(disk, "overdue_seconds") > 0) {
         (void)snprintf(text, DUE_TEXT_BYTES, "%s overdue", format_duration(format_number(disk, "overdue_seconds"), time));
+    } else if (json_is_integer(json_object_get(disk, "next_pass_in_seconds"))) {
+        (void)snprintf(text, DUE_TEXT_BYTES, "in %s", format_duration(format_number(disk, "next_pass_in_seconds"), time));
     } else {
         (void)snprintf(text, DUE_TEXT_BYTES, "in %s", format_duration(format_number(disk, "due_in_seconds"), time));
     }

@@ -108,6 +108,8 @@ export function DiskDrawer({ cluster, disk, onClose }: DrawerProps & { disk: Dis
             </a>,
           ],
           ["Medium", mediumLabel(disk)],
+          !!disk.device && ["Device", <Name key="device" value={disk.device} />],
+          !!disk.serial && ["Serial number", <Name key="serial" value={disk.serial} wrap />],
           online && ["Fill", <Fill key="fill" disk={disk} />],
           online && ["Free", `${formatBytes(availableBytes(disk))} of ${formatBytes(disk.total_bytes)}`],
           online && ["Cairn's data", formatBytes(disk.used_bytes)],
