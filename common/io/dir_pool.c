@@ -32,7 +32,7 @@ static bool has_entry(const char *folder, const char *name)
 
 static char *disk_below(const char *block, unsigned layer);
 
-/* The disk on which all block devices in this folder lie, or NULL. Gives. */
+/* The folder of the disk on which all block devices in this folder lie, or NULL. Gives. */
 static char *disk_below_all(const char *folder, unsigned layer) /* NOLINT(misc-no-recursion) */
 {
     DIR *members = opendir(folder);
@@ -71,11 +71,24 @@ static char *disk_below(const char *block, unsigned layer) /* NOLINT(misc-no-rec
     char *below = mem_format("%s/%s", real, is_partition ? ".." : "slaves");
     char *disk = is_partition ? disk_below(below, layer + 1) : disk_below_all(below, layer);
     if (disk == NULL) {
-        disk = mem_strdup(strrchr(real, '/') + 1);
+        disk = mem_strdup(real);
     }
     mem_free(below);
     mem_free(real);
     return disk;
+}
+
+char *dir_pool_disk_folder(const char *sysfs, uint64_t volume)
+{
+    char *block = mem_format("%s/dev/block/%u:%u", sysfs, major(volume), minor(volume));
+    char *disk = disk_below(block, 0);
+    mem_free(block);
+    return disk;
+}
+
+static const char *disk_name(const char *disk, const char *otherwise)
+{
+    return disk != NULL ? strrchr(disk, '/') + 1 : otherwise;
 }
 
 /* ---- the table of mounts ---- */
@@ -142,7 +155,7 @@ static void btrfs_deduce(const struct dir_pool_clues *clues, struct dir_pool *po
     char *disk = disk_below_all(devices, 0);
     (void)snprintf(pool->type, sizeof(pool->type), "btrfs");
     (void)snprintf(pool->space, sizeof(pool->space), "btrfs:%s", clues->btrfs_uuid);
-    (void)snprintf(pool->device, sizeof(pool->device), "%s", disk != NULL ? disk : pool->space);
+    (void)snprintf(pool->device, sizeof(pool->device), "%s", disk_name(disk, pool->space));
     (void)snprintf(pool->qgroup, sizeof(pool->qgroup), "%s/qgroups/0_%" PRIu64, root, clues->btrfs_subvolume);
     pool->may_hide_limit = !has_entry(root, "devices") || has_entry(root, "qgroups"); /* sysfs does not tell a qgroup's parents */
     mem_free(disk);
@@ -159,16 +172,14 @@ void dir_pool_deduce(const struct dir_pool_clues *clues, struct dir_pool *ret)
     }
     char number[NUMBER_BYTES];
     (void)snprintf(number, sizeof(number), "%u:%u", major(clues->volume), minor(clues->volume));
-    char *block = mem_format("%s/dev/block/%s", clues->sysfs, number);
-    char *disk = disk_below(block, 0);
+    char *disk = dir_pool_disk_folder(clues->sysfs, clues->volume);
     (void)snprintf(ret->space, sizeof(ret->space), "%s", number);
-    (void)snprintf(ret->device, sizeof(ret->device), "%s", disk != NULL ? disk : number);
+    (void)snprintf(ret->device, sizeof(ret->device), "%s", disk_name(disk, number));
     mounts_apply(clues->mounts, number, ret);
     if (strcmp(ret->type, "xfs") == 0 || strcmp(ret->type, "ext4") == 0) { /* a folder with a project quota has a size of its own */
         (void)snprintf(ret->space, sizeof(ret->space), "%s/%" PRIu64, number, clues->block_count);
     }
     mem_free(disk);
-    mem_free(block);
 }
 
 /* Neither call needs a privilege. */

@@ -31,5 +31,7 @@ struct dir_pool_clues {
 /* False if the directory cannot be opened. */
 bool dir_pool_find(const char *path, struct dir_pool *ret);
 void dir_pool_deduce(const struct dir_pool_clues *clues, struct dir_pool *ret);
+/* The folder in sysfs of the one disk behind any partitions and mappings, or else of the device that joins several. NULL: none. Gives. */
+char *dir_pool_disk_folder(const char *sysfs, uint64_t volume);
 
 #endif

@@ -1,11 +1,10 @@
 #include "server/datadir/medium_detect.h"
 
 #include "common/base/mem.h"
+#include "common/io/dir_pool.h"
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -143,70 +142,14 @@ static void serial_read(const char *path, struct block_device *ret)
     (void)close(device);
 }
 
-/* Gives the real path of PATH/NAME, or NULL if there is none. */
-static char *path_resolve(const char *path, const char *name)
-{
-    char *joined = mem_format("%s/%s", path, name);
-    char resolved[PATH_MAX];
-    const bool exists = realpath(joined, resolved) != NULL;
-    mem_free(joined);
-    return exists ? mem_strdup(resolved) : NULL;
-}
-
-static char *disk_find(const char *parent, const char *name, unsigned layer);
-
-/* Gives the disk that all members of the device lie on, as two partitions may. NULL: it has no members, or they lie on several. */
-static char *members_disk_find(const char *path, unsigned layer) /* NOLINT(misc-no-recursion) */
-{
-    char *folder = mem_format("%s/slaves", path), *common = NULL;
-    DIR *members = opendir(folder);
-    bool differ = false;
-    for (const struct dirent *entry; members != NULL && !differ && (entry = readdir(members)) != NULL;) {
-        if (entry->d_name[0] != '.') {
-            char *disk = disk_find(folder, entry->d_name, layer + 1);
-            differ = disk == NULL || (common != NULL && strcmp(common, disk) != 0);
-            mem_free(common);
-            common = disk;
-        }
-    }
-    if (members != NULL) {
-        (void)closedir(members);
-    }
-    mem_free(folder);
-    if (differ) {
-        mem_free(common);
-        return NULL;
-    }
-    return common;
-}
-
-/* Gives the path in sysfs of what medium_detect_device() names, or NULL. */
-static char *disk_find(const char *parent, const char *name, unsigned layer) /* NOLINT(misc-no-recursion) */
-{
-    char *path = layer < LAYERS_MAX ? path_resolve(parent, name) : NULL;
-    if (path == NULL) {
-        return NULL;
-    }
-    char *partition = path_resolve(path, "partition");
-    char *below = partition != NULL ? disk_find(path, "..", layer + 1) : members_disk_find(path, layer);
-    mem_free(partition);
-    if (below == NULL) {
-        return path;
-    }
-    mem_free(path);
-    return below;
-}
-
 struct block_device medium_detect_device(const char *sysfs, uint64_t device)
 {
     struct block_device found = { .name = "" };
-    char *name = mem_format("dev/block/%u:%u", major(device), minor(device));
-    char *path = disk_find(sysfs, name, 0);
+    char *path = dir_pool_disk_folder(sysfs, device);
     if (path != NULL) {
         printable_copy(found.name, sizeof(found.name), strrchr(path, '/') + 1);
         serial_read(path, &found);
     }
     mem_free(path);
-    mem_free(name);
     return found;
 }
