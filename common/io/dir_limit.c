@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define MIB               (UINT64_C(1) << 20)
@@ -209,7 +210,7 @@ static void hidden_follow(struct limited_dir *dir, int fd)
     }
     const uint64_t stamp = dir_ballast_limit_stamp(fd);
     dir->has_hidden_limit = stamp != 0;
-    if (dir->has_hidden_limit && stamp != dir->limit_stamp) {
+    if (dir->has_hidden_limit && (stamp != dir->limit_stamp || dir->hidden_bytes == 0)) { /* a failed read may pass */
         dir->hidden_bytes = dir_ballast_limit_read(fd);
     }
     dir->limit_stamp = stamp;
@@ -258,6 +259,20 @@ static bool ballast_tend(struct limited_dir *dir, int fd, const struct env_space
     return failure != EDQUOT && failure != ENOSPC;
 }
 
+/* Another program may fill it between two measurements. That passes, so it must not be recorded as a limit. */
+static bool pool_is_nearly_full(int fd)
+{
+    struct statvfs pool;
+    return fstatvfs(fd, &pool) == 0 && pool.f_bavail < pool.f_blocks / BALLAST_DROP_PART;
+}
+
+static void ballast_give_up(struct limited_dir *dir, int fd)
+{
+    dir_ballast_shrink(fd, 0);
+    env_real()->vt->commit_frees(env_real(), dir->path);
+    dir->released_ns = env_now_ns(env_real());
+}
+
 /* Returns whether the directory has been given room since the refusal. Threads that were refused together spend only once. */
 static bool ballast_spend(struct limited_dir *dir, uint64_t refused_ns)
 {
@@ -268,7 +283,10 @@ static bool ballast_spend(struct limited_dir *dir, uint64_t refused_ns)
     (void)pthread_mutex_lock(&dir->lock);
     hidden_follow(dir, fd);
     const uint64_t ballast_bytes = dir_ballast_bytes(fd);
-    if (ballast_bytes > 0 && dir->released_ns < refused_ns) {
+    const bool must_spend = ballast_bytes > 0 && dir->released_ns < refused_ns;
+    if (must_spend && pool_is_nearly_full(fd)) {
+        ballast_give_up(dir, fd);
+    } else if (must_spend) {
         hidden_learn(dir, fd, ballast_bytes);
     }
     const bool has_room = dir->released_ns >= refused_ns;

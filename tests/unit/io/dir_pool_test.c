@@ -1,5 +1,6 @@
 /* Layouts that need more than loop devices. sysfs and the table of mounts are mocks; tests/recovery/file_systems.py has real ones. */
 #include "common/io/dir_ballast.h"
+#include "common/io/dir_limit.h"
 #include "common/io/dir_pool.h"
 
 #include <fcntl.h>
@@ -10,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -122,6 +124,28 @@ static void a_damaged_limit_leaves_no_room(void **state)
     (void)close(fd);
 }
 
+static unsigned mock_free_percent;
+
+int fstatvfs(int fd, struct statvfs *ret) /* NOLINT(readability-inconsistent-declaration-parameter-name) */
+{
+    (void)fd;
+    *ret = (struct statvfs){ .f_blocks = 100, .f_bavail = mock_free_percent };
+    return 0;
+}
+
+static void only_a_refusal_beside_free_space_is_a_hidden_limit(void **state)
+{
+    (void)state;
+    (void)unlinkat(root_fd, DIR_BALLAST_LIMIT_NAME, 0);
+    dir_limit_add(root, 0, NULL);
+    for (mock_free_percent = 0; mock_free_percent <= 50; mock_free_percent += 50) {
+        assert_int_equal(dir_ballast_grow(root_fd), 0);
+        assert_true(dir_limit_refused(root));
+        assert_int_equal(dir_ballast_bytes(root_fd), 0);
+        assert_int_equal(dir_ballast_limit_stamp(root_fd) != 0, mock_free_percent > 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -129,6 +153,7 @@ int main(void)
         cmocka_unit_test(layers_lead_to_their_disk),
         cmocka_unit_test(only_some_file_systems_may_hide_a_limit),
         cmocka_unit_test(a_damaged_limit_leaves_no_room),
+        cmocka_unit_test(only_a_refusal_beside_free_space_is_a_hidden_limit),
     };
     return cmocka_run_group_tests(tests, mock_make, mock_remove);
 }
