@@ -154,6 +154,25 @@ void cluster_map_disk_slow(struct cluster_map *map, struct disk_id id)
     map_view_unref(view);
 }
 
+unsigned cluster_map_disk_sharers(struct cluster_map *map, struct disk_id id)
+{
+    struct map_view *view = cluster_map_view(map);
+    const struct map_view_disk *disk = map_view_disk(view, id);
+    const unsigned count = disk != NULL ? atomic_load(&disk->health->sharers) : 0;
+    map_view_unref(view);
+    return count > 0 ? count : 1;
+}
+
+void cluster_map_disk_sharers_set(struct cluster_map *map, struct disk_id id, unsigned count)
+{
+    struct map_view *view = cluster_map_view(map);
+    const struct map_view_disk *disk = map_view_disk(view, id);
+    if (disk != NULL) {
+        atomic_store(&disk->health->sharers, count);
+    }
+    map_view_unref(view);
+}
+
 void cluster_map_disk_late(struct cluster_map *map, struct disk_id id)
 {
     struct map_view *view = cluster_map_view(map);

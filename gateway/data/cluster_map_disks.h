@@ -8,5 +8,8 @@
 struct cluster_map_disk *cluster_map_disks_copy(struct cluster_map *map, unsigned *ret_count);
 /* Its node has just called the disk slow. For a while, writes treat it like one behind a slow link. */
 void cluster_map_disk_slow(struct cluster_map *map, struct disk_id id);
+/* How many disks report the same space as this one, itself included. It is 1 unless it has been set, which only a single server does. */
+unsigned cluster_map_disk_sharers(struct cluster_map *map, struct disk_id id);
+void cluster_map_disk_sharers_set(struct cluster_map *map, struct disk_id id, unsigned count);
 
 #endif

@@ -19,6 +19,7 @@ struct disk_health {
     _Atomic uint8_t told;         /* enum disk_state, the last word of its node; 0: none yet */
     _Atomic uint32_t returns;     /* how often it has come back online */
     _Atomic uint32_t late_reads;  /* in a row */
+    _Atomic uint32_t sharers;     /* disks that report the same space, itself included; 0: unknown */
     _Atomic uint64_t total_bytes; /* 0: nobody said */
     _Atomic uint64_t free_bytes;
     _Atomic uint64_t failed_until_ns; /* of reads and writes */

@@ -43,7 +43,8 @@ bool disk_room_of_map(struct cluster_map *map, unsigned k, unsigned m, uint8_t m
         const struct cluster_map_disk *disk = &disks[i];
         if (disk->map_state == META_DISK_IN && disk->state == DISK_ONLINE && medium_fits(medium, disk->medium)) {
             const uint64_t reserve_bytes = disk->total_bytes / DISK_ROOM_RESERVE_DIVISOR;
-            rooms[count++] = disk->free_bytes > reserve_bytes ? disk->free_bytes - reserve_bytes : 0;
+            const uint64_t room_bytes = disk->free_bytes > reserve_bytes ? disk->free_bytes - reserve_bytes : 0;
+            rooms[count++] = room_bytes / cluster_map_disk_sharers(map, disk->id);
             has_report = has_report || disk->free_bytes > 0; /* a disk with no free byte would be FULL */
         }
     }

@@ -8,7 +8,7 @@
 
 /*
  * For the scheme k+m on the map's writable disks of this medium. False: there are some, but none has reported its space yet.
- * The map does not know file systems, so directories that share one each count with all of its space.
+ * A cluster's gateway does not know file systems, so there the directories that share one each count with all of its space.
  */
 MUST_CHECK bool disk_room_of_map(struct cluster_map *map, unsigned k, unsigned m, uint8_t medium, uint64_t *ret_bytes);
 

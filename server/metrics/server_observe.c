@@ -11,6 +11,7 @@
 #include "features/service/default_scheme.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "gateway/request/access/sign_in_guard.h"
+#include "server/admin/space/capacity.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/gateway_readiness.h"
 #include "server/cluster/roles/server_background.h"
@@ -100,9 +101,12 @@ static void media_write(struct server *server, const struct cluster_map_disk *di
     for (const struct cluster_map_disk *disk = disks; disk < disks + count; disk++) {
         if (disk->map_state != META_DISK_REMOVED && server_disk_serves(server, disk->id)) {
             writable[disk->medium] += server_disk_state(server, disk->id) == DISK_ONLINE;
-            total[disk->medium] += disk->total_bytes;
-            unused[disk->medium] += disk->free_bytes;
         }
+    }
+    for (uint8_t medium = MEDIUM_ANY; medium < MEDIUM_COUNT; medium++) {
+        const struct capacity capacity = capacity_of_medium(server, medium);
+        total[medium] = capacity.size_bytes;
+        unused[medium] = capacity.unused_bytes;
     }
     by_medium(text, "cairn_medium_disks_writable", "gauge", "Disks of the medium that are online and not full.", writable);
     by_medium(text, "cairn_medium_total_bytes", "gauge", "Size of the medium's online disks.", total);

@@ -89,7 +89,7 @@ def the_documents(world):
            ("CapacityInfo", "true"), ("UploadSessions", "false"), ("IAMSTS", "false")], "system.xml")
     available, used = capacity(s3)
     equal(used, 0, "Used in an empty bucket")
-    is_near_free_space(available, world.base, 4)
+    is_near_free_space(available, world.base, 4 / 6)  # the six directories share their space
     equal((s3.list_all("box"), statuses(s3, "none"), s3.get("box", FOLDER + "other.xml").status), ([], {404}, 404), "nothing else")
     equal(s3.request("DELETE", "/box").status, 204, "the bucket is still empty")
 

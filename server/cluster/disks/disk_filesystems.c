@@ -3,6 +3,7 @@
 #include "common/base/digest.h"
 #include "common/base/mem.h"
 #include "common/io/dir_limit.h"
+#include "gateway/data/cluster_map_disks.h"
 #include "server/cluster/cluster.h"
 #include "server/server.h"
 
@@ -147,6 +148,31 @@ bool disk_filesystems_find(struct server *server, struct disk_id disk, struct di
     }
     (void)pthread_mutex_unlock(&notes_lock);
     return is_known;
+}
+
+void disk_filesystems_tell_map(struct server *server, const struct disk_reports *reports)
+{
+    struct space_disks {
+        uint8_t id[ID_BYTES];
+        unsigned count;
+    };
+    struct id_table spaces = { 0 };
+    struct disk_filesystem *found = mem_zalloc((reports->table.count + 1) * sizeof(*found));
+    for (uint32_t i = 0; i < reports->table.count; i++) {
+        const struct node_disk_status_entry *entry = id_table_at(&reports->table, i);
+        if (!disk_filesystems_find(server, entry->disk, &found[i])) {
+            memcpy(found[i].space, entry->disk.bytes, ID_BYTES);
+        }
+        struct space_disks *space = id_table_put(&spaces, found[i].space, sizeof(*space));
+        space->count += entry->state == DISK_ONLINE;
+    }
+    for (uint32_t i = 0; i < reports->table.count; i++) {
+        const struct node_disk_status_entry *entry = id_table_at(&reports->table, i);
+        const struct space_disks *space = id_table_find(&spaces, found[i].space);
+        cluster_map_disk_sharers_set(server->map, entry->disk, space->count);
+    }
+    mem_free(found);
+    id_table_free(&spaces);
 }
 
 unsigned disk_filesystems_per_device(struct server *server, const struct meta_cluster_reply *map)

@@ -20,6 +20,8 @@ void disk_filesystems_learn(struct server *server, const struct meta_cluster_rep
 bool disk_filesystems_find(struct server *server, struct disk_id disk, struct disk_filesystem *ret);
 /* Of a directory in the answer of /node/v1/space. */
 struct disk_filesystem disk_filesystems_read(const json_t *dir);
+/* Tells a single server's map among how many writable disks each one's space is divided. */
+void disk_filesystems_tell_map(struct server *server, const struct disk_reports *reports);
 /* The most disks of one storage node that fail together. It is 1 for a trial, whose disks are all folders of one file system. */
 unsigned disk_filesystems_per_device(struct server *server, const struct meta_cluster_reply *map);
 

@@ -15,6 +15,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/disks/dir_change.h"
+#include "server/cluster/disks/disk_filesystems.h"
 #include "server/cluster/durability_rule.h"
 #include "server/server.h"
 
@@ -167,6 +168,9 @@ static void disks_publish(struct server_poll *poll, const struct disk_reports *r
 static void disks_take(struct server_poll *poll, const struct disk_reports *reports)
 {
     struct server *server = poll->server;
+    if (server->cluster == NULL) {
+        disk_filesystems_tell_map(server, reports);
+    }
     for (uint32_t i = 0; i < reports->table.count; i++) {
         const struct node_disk_status_entry *entry = id_table_at(&reports->table, i);
         cluster_map_disk_state(server->map, entry->disk, (uint8_t)node_disk_state(server->node, entry->disk), entry->total_bytes,
