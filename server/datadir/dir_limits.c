@@ -7,27 +7,35 @@
 #include "server/datadir/data_dir.h"
 #include "storage-node/superblock.h"
 
-static void disk_add(const struct server_options *options, const char *given)
+static void disk_add(const char *given, uint64_t cap_bytes)
 {
     char *path = data_dir_path_resolve(given);
-    dir_limit_add(path != NULL ? path : given, dir_limit_option_find(options, given), SUPERBLOCK_NAME);
+    dir_limit_add(path != NULL ? path : given, cap_bytes, SUPERBLOCK_NAME);
     mem_free(path);
+}
+
+static void supervised_dirs_add(const struct supervision *shared)
+{
+    for (unsigned i = 0; i < shared->dir_count; i++) {
+        if (shared->command == SERVER_STORAGE_NODE) {
+            disk_add(shared->dirs[i], shared->dir_cap_bytes[i]);
+        } else if (shared->command == SERVER_METADATA) {
+            dir_limit_add(shared->dirs[i], shared->dir_cap_bytes[i], NULL);
+        }
+    }
 }
 
 void dir_limits_begin(const struct server_options *options)
 {
-    for (unsigned i = 0; i < options->dir_count; i++) {
-        disk_add(options, options->dirs[i]);
-    }
-    if (options->command != SERVER_METADATA) {
+    if (options->supervision != NULL) {
+        supervised_dirs_add(options->supervision);
         return;
     }
-    const struct supervision *shared = options->supervision;
-    if (shared == NULL && options->data != NULL) {
-        dir_limit_add(options->data, 0, "metadata");
+    for (unsigned i = 0; i < options->dir_count; i++) {
+        disk_add(options->dirs[i], dir_limit_option_find(options, options->dirs[i]));
     }
-    for (unsigned i = 0; shared != NULL && i < shared->dir_count; i++) {
-        dir_limit_add(shared->dirs[i], dir_limit_option_find(options, shared->dirs[i]), NULL);
+    if (options->command == SERVER_METADATA && options->data != NULL) {
+        dir_limit_add(options->data, 0, "metadata");
     }
 }
 

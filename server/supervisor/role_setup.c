@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
+#include "server/config/dir_limit_option.h"
 #include "server/datadir/recovery_file.h"
 #include "server/supervisor/dir_access.h"
 #include "server/supervisor/leader_calls.h"
@@ -114,6 +115,7 @@ static void shared_fill(struct supervisor *supervisor, enum child_role role, str
             supervisor->slots[i].is_left_out = dir_hangs(dir); /* it would block the start of all other disks */
         }
         if (role != CHILD_STORAGE || !dir_hangs(dir)) {
+            shared->dir_cap_bytes[shared->dir_count] = dir_limit_option_find(supervisor->options, supervisor->options->dirs[i]);
             (void)snprintf(shared->dirs[shared->dir_count++], PATH_MAX, "%s", dir->path);
         }
     }

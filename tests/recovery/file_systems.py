@@ -95,7 +95,9 @@ def assert_one_device(server, size_bytes, spaces):
     true("they fail together" in server.log(), f"the start warns: {server.log()}")
     status, space = server.ask("status"), server.ask("space")
     sizes = {"status": status["capacity"]["size_bytes"], "media": sum(row["total_bytes"] for row in status["media"]),
-             "space": space["size_bytes"], "MinIO's metric": minio_metric(server, "raw_total")}
+             "space": space["size_bytes"], "MinIO's metric": minio_metric(server, "raw_total"),
+             "the metric of media": sum(int(line.split()[-1]) for line in server.page("/metrics")[1].splitlines()
+                                        if line.startswith("cairn_medium_total_bytes"))}
     for report, size in sizes.items():
         true(size_bytes * 0.8 < size <= size_bytes, f"{report} shows {size} bytes of {size_bytes}")
     usable = status["capacity"]["usable_bytes"]
@@ -288,6 +290,22 @@ def a_cluster_stops_at_its_caps(world):
     equal([row["size_bytes"] for row in cluster.listing()], [256 * MIB] * 3, "the machines' sizes")
 
 
+def a_cap_in_the_file_names_a_directory_as_it_was_given(world):
+    def prepare(machine):
+        (machine.home / "link").symlink_to(machine.home)
+        machine.disks = [machine.home / "link" / "d1", machine.home / "d2"]
+        (machine.home / "cairn.ini").write_text(f"[server]\ndir-limit = 128MiB\ndir-limit = 256MiB:{machine.disks[0]}\n")
+        machine.options.extend(["--config", machine.home / "cairn.ini"])
+
+    class Linked(MachineCluster):
+        def prepare(self, machine):
+            prepare(machine)
+    server = Single(world, "s", 0)
+    prepare(server)
+    equal(server.up().ask("status")["capacity"]["size_bytes"], 384 * MIB, "a single server's size")
+    equal([row["size_bytes"] for row in Linked(world, "c", 0).listing()], [384 * MIB] * 3, "the machines' sizes")
+
+
 def a_cluster_survives_its_quotas(world):
     cluster = assert_cluster_survives(world, in_subvolumes(world, set_quota), "btrfs subvolume")
     true(all(row["size_bytes"] <= 200 * MIB for row in cluster.listing()), "a machine's quota counts once")
@@ -327,5 +345,6 @@ if __name__ == "__main__":
         separate_file_systems_are_separate_disks, a_server_survives_the_quota_of_its_subvolume, a_server_survives_a_hidden_quota,
         the_metadata_survives_a_hidden_quota, a_server_stops_at_its_cap, a_cap_below_what_is_stored_loses_nothing,
         caps_do_not_exceed_their_pool, a_wrong_cap_is_refused, a_cluster_stops_at_its_caps, a_cluster_survives_its_quotas,
-        a_cluster_survives_hidden_quotas, unstable_inodes_are_named_and_fence_nothing,
+        a_cap_in_the_file_names_a_directory_as_it_was_given, a_cluster_survives_hidden_quotas,
+        unstable_inodes_are_named_and_fence_nothing,
     ])

@@ -152,7 +152,7 @@ def check_scrub_wakes(store, paths):
 
 def an_idle_server_touches_no_disk(world):
     paths = loop_disks(world, 3)
-    with Server(disks=paths, world=world) as server:
+    with Server(disks=paths, args=["--dir-limit", f"128MiB:{paths[0]}"], world=world) as server:
         fill(server)
         check_devices(server, paths)
         avoid_full_hour()
