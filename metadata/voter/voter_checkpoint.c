@@ -14,6 +14,7 @@
 #define OLD_LOG_MS      60000
 #define FLUSHED_MS      10000
 #define OLD_LOG_SHARE   16 /* of the log that asks for a checkpoint at once */
+#define FULL_LOG_BYTES      16384
 
 static bool has_sound_other(const struct voter *voter, unsigned index)
 {
@@ -161,11 +162,12 @@ static void timer_begin(struct voter *voter, uint64_t delay_ms)
 /*
  * What a log holds stands in the state too: on a server at rest it would take as much again for ever. So a log that is worth it gets a
  * checkpoint after a minute, in two steps: the state is flushed, which lets RocksDB drop what was deleted; a little later what is left
- * of it is taken, and not what it was.
+ * of it is taken, and not what it was. What a full voter logs is mostly deletes, and only these two steps give their space back.
  */
 static void old_log_look(struct voter *voter)
 {
-    bool worth = voter->checkpoints.log_bytes >= voter->checkpoint_log_bytes / OLD_LOG_SHARE &&
+    bool worth = (voter->checkpoints.log_bytes >= voter->checkpoint_log_bytes / OLD_LOG_SHARE ||
+                  voter->checkpoints.full_log_bytes >= FULL_LOG_BYTES || voter->checkpoints.flushed) &&
                  voter_own_room(voter) != VOTER_ROOM_EXHAUSTED; /* then voter_space.c decides whether one fits */
     if (!worth) {
         timer_stop(voter->executor, &voter->checkpoints.timer);
@@ -218,10 +220,12 @@ static void on_timer(struct task *task)
     bool busy = voter->checkpoints.under_way || voter->fetch.under_way || voter->join.mirror >= 0 || voter->stores.now == NULL ||
                 voter->closing.begun;
     if (voter->checkpoints.flushed) {
+        voter->checkpoints.flushed = false;
         voter_checkpoint_ask(voter);
         voter_advance(voter);
     } else if (!busy) { /* else old_log_look() begins anew */
         voter->checkpoints.under_way = true;
+        voter->checkpoints.full_log_bytes = 0;
         voter->checkpoints.store = voter_store_acquire(voter);
         voter->checkpoints.task.run = flush_run;
         executor_post(voter->copier, &voter->checkpoints.task);
@@ -288,6 +292,7 @@ void voter_checkpoints_done(struct voter *voter)
 void voter_checkpoint_log(struct voter *voter, uint64_t bytes)
 {
     voter->checkpoints.log_bytes += bytes;
+    voter->checkpoints.full_log_bytes += voter->space.logged != VOTER_ROOM_ENOUGH ? bytes : 0;
 }
 
 void voter_checkpoint_now(struct voter *voter)
