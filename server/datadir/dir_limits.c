@@ -23,6 +23,9 @@ static void supervised_dirs_add(const struct supervision *shared)
             dir_limit_add(shared->dirs[i], shared->dir_cap_bytes[i], NULL);
         }
     }
+    for (unsigned i = shared->dir_count; i < shared->folder_count; i++) { /* of --metadata-dir, outside the disks */
+        dir_limit_add(shared->folders[i].path, 0, NULL); /* no ballast, because the supervisor moves and deletes these folders */
+    }
 }
 
 void dir_limits_begin(const struct server_options *options)

@@ -221,10 +221,17 @@ def a_server_survives_a_hidden_quota(world):
     until("the larger quota is used", lambda: server.s3().put("plain", "large", os.urandom(160 * MIB)).status == 200)
 
 
+def metadata_bytes(disk):
+    """du goes on, but fails, if a file is deleted meanwhile."""
+    return int(subprocess.run(["du", "-sb", disk / "metadata"], capture_output=True, check=False).stdout.split()[0])
+
+
 def the_metadata_survives_a_hidden_quota(world):
-    """Inline objects free their space only with a compaction, for which so small a store has no room."""
+    """Inline objects free their space only with a compaction and the checkpoint after it, which take over a minute."""
+    def await_compaction():
+        until("the metadata has shrunk", lambda: metadata_bytes(server.disks[0]) < 4 * MIB, 180)
     server = in_a_subvolume(world, set_hidden_quota, "60M")
-    assert_survives_limit(server, server.up, "df does not show", sizes=(3500,), make_room=lambda: raise_hidden_quota(server))
+    assert_survives_limit(server, server.up, "df does not show", sizes=(3500,), make_room=await_compaction)
 
 
 def a_server_stops_at_its_cap(world):
@@ -316,6 +323,18 @@ def a_cluster_survives_hidden_quotas(world):
     assert_cluster_survives(world, in_subvolumes(world, set_hidden_quota), "df does not show")
 
 
+def a_voter_survives_the_quota_of_its_own_directory(world):
+    class Limited(MachineCluster):
+        def prepare(self, machine):
+            share = subvolume(mount_btrfs(world, machine.home / "pool") / "share")
+            set_quota(share, "40M")
+            machine.words = lambda: [*type(machine).words(machine)[:-1], share]
+    model = with_objects(Limited(world, "c", 0))
+    fill_until_named(model, 3500, "btrfs subvolume")
+    model.check()
+    delete_prefix(model.store.s3(), "plain", "fill")
+
+
 # ---- what a file system lacks ----
 
 def unstable_inodes_are_named_and_fence_nothing(world):
@@ -346,5 +365,5 @@ if __name__ == "__main__":
         the_metadata_survives_a_hidden_quota, a_server_stops_at_its_cap, a_cap_below_what_is_stored_loses_nothing,
         caps_do_not_exceed_their_pool, a_wrong_cap_is_refused, a_cluster_stops_at_its_caps, a_cluster_survives_its_quotas,
         a_cap_in_the_file_names_a_directory_as_it_was_given, a_cluster_survives_hidden_quotas,
-        unstable_inodes_are_named_and_fence_nothing,
+        a_voter_survives_the_quota_of_its_own_directory, unstable_inodes_are_named_and_fence_nothing,
     ])
