@@ -82,7 +82,8 @@ def monitor(store):
 
 
 def evict(folder):
-    for path in Path(folder).rglob("*"):
+    """The identity files are read every second or two, and so stay in memory."""
+    for path in (path for path in Path(folder).rglob("*") if path.name not in ("disk", "identity")):
         with contextlib.suppress(FileNotFoundError):  # A voter's files come and go.
             file = os.open(path, os.O_RDONLY | os.O_NOATIME)
             os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
@@ -104,7 +105,6 @@ def settle(store, paths):
     sectors(paths)
     for path in paths:
         evict(path)
-    time.sleep(5)  # for the identity files, which are read every second or two and so stay in memory
 
 
 def check_rest(store, paths, pauses):
