@@ -11,8 +11,8 @@
 #include "features/service/default_scheme.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "gateway/request/access/sign_in_guard.h"
-#include "server/admin/space/capacity.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/disks/disk_filesystems.h"
 #include "server/cluster/gateway_readiness.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_jobs.h"
@@ -95,18 +95,30 @@ static void by_medium(struct enc *text, const char *name, const char *type, cons
     }
 }
 
+/* Notes the disk's space, and returns whether no disk before it shares that. */
+static bool space_is_new(struct server *server, const struct cluster_map_disk *disk, struct id_table *spaces)
+{
+    struct disk_filesystem found;
+    const uint32_t known_count = spaces->count;
+    (void)id_table_put(spaces, disk_filesystems_find(server, disk->id, &found) ? found.space : disk->id.bytes, ID_BYTES);
+    return spaces->count > known_count;
+}
+
 static void media_write(struct server *server, const struct cluster_map_disk *disks, unsigned count, struct enc *text)
 {
     uint64_t writable[MEDIUM_COUNT] = { 0 }, total[MEDIUM_COUNT] = { 0 }, unused[MEDIUM_COUNT] = { 0 };
+    struct id_table spaces[MEDIUM_COUNT] = { { 0 } };
     for (const struct cluster_map_disk *disk = disks; disk < disks + count; disk++) {
         if (disk->map_state != META_DISK_REMOVED && server_disk_serves(server, disk->id)) {
             writable[disk->medium] += server_disk_state(server, disk->id) == DISK_ONLINE;
+            if (space_is_new(server, disk, &spaces[disk->medium])) {
+                total[disk->medium] += disk->total_bytes;
+                unused[disk->medium] += disk->free_bytes;
+            }
         }
     }
-    for (uint8_t medium = MEDIUM_ANY; medium < MEDIUM_COUNT; medium++) {
-        const struct capacity capacity = capacity_of_medium(server, medium);
-        total[medium] = capacity.size_bytes;
-        unused[medium] = capacity.unused_bytes;
+    for (unsigned medium = 0; medium < MEDIUM_COUNT; medium++) {
+        id_table_free(&spaces[medium]);
     }
     by_medium(text, "cairn_medium_disks_writable", "gauge", "Disks of the medium that are online and not full.", writable);
     by_medium(text, "cairn_medium_total_bytes", "gauge", "Size of the medium's online disks.", total);

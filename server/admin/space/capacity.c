@@ -201,8 +201,7 @@ struct capacity capacity_of_node(struct server *server, const struct meta_cluste
     return capacity;
 }
 
-/* With `is_exclusive`, disks of other media are left out, and MEDIUM_ANY means those whose medium is unknown. */
-static struct measurement measurement_as_seen(struct server *server, uint8_t medium, bool is_exclusive)
+struct capacity capacity_as_seen(struct server *server, struct layout_class code)
 {
     unsigned count;
     struct cluster_map_disk *disks = cluster_map_disks_copy(server->map, &count);
@@ -212,31 +211,17 @@ static struct measurement measurement_as_seen(struct server *server, uint8_t med
             .id = seen->id, .node = seen->node, .total_bytes = seen->total_bytes, .free_bytes = seen->free_bytes
         };
         disk.is_online = server_disk_serves(server, seen->id);
-        disk.is_placed = seen->map_state == META_DISK_IN && medium_fits(medium, seen->medium);
+        disk.is_placed = seen->map_state == META_DISK_IN && medium_fits(code.medium, seen->medium);
         disk.takes = disk.is_placed && disk.is_online;
-        if (seen->map_state != META_DISK_REMOVED && (!is_exclusive || seen->medium == medium)) {
+        if (seen->map_state != META_DISK_REMOVED) {
             disk_add(&measurement, server, disk);
         }
     }
-    mem_free(disks);
-    return measurement;
-}
-
-struct capacity capacity_of_medium(struct server *server, uint8_t medium)
-{
-    struct measurement measurement = measurement_as_seen(server, medium, true);
-    const struct capacity capacity = disks_sum(&measurement);
-    measurement_free(&measurement);
-    return capacity;
-}
-
-struct capacity capacity_as_seen(struct server *server, struct layout_class code)
-{
-    struct measurement measurement = measurement_as_seen(server, code.medium, false);
     struct capacity capacity = disks_sum(&measurement);
     if (code.k > 0) {
         objects_add(&measurement, server, code, &capacity);
     }
     measurement_free(&measurement);
+    mem_free(disks);
     return capacity;
 }

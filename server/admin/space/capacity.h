@@ -26,7 +26,5 @@ struct capacity capacity_of_node(struct server *server, const struct meta_cluste
                                  struct node_id node);
 /* From this process's map, without waiting. A cluster's gateway does not know which disks share their space. Thread: any. */
 struct capacity capacity_as_seen(struct server *server, struct layout_class code);
-/* Likewise, for the disks that have exactly this medium, and without the figures for objects. */
-struct capacity capacity_of_medium(struct server *server, uint8_t medium);
 
 #endif
