@@ -1,6 +1,7 @@
 #include "server/datadir/medium_detect.h"
 
 #include "common/base/mem.h"
+#include "common/io/dir_pool.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -10,6 +11,7 @@
 
 #define LAYERS_MAX      8
 #define ATTRIBUTE_BYTES 128
+#define VPD_HEADER_BYTES 4
 
 /* Parts of the vendor or model of devices that hide the real ones. */
 static const char *const opaque_names[] = {
@@ -17,18 +19,23 @@ static const char *const opaque_names[] = {
     "volume",  "nutanix", "lio-org", "iscsi",  "raid",  "perc", "avago",  "lsi",          "broadcom",
 };
 
-/* False if the attribute is missing or empty. */
-static bool attribute_read(int device, const char *name, char text[ATTRIBUTE_BYTES])
+/* False if the attribute is missing, or has nothing from the offset on. */
+static bool attribute_read_from(int device, const char *name, off_t offset, char text[ATTRIBUTE_BYTES])
 {
     const int fd = openat(device, name, O_RDONLY | O_CLOEXEC);
     text[0] = '\0';
     if (fd < 0) {
         return false;
     }
-    const ssize_t len = read(fd, text, ATTRIBUTE_BYTES - 1);
+    const ssize_t len = pread(fd, text, ATTRIBUTE_BYTES - 1, offset);
     (void)close(fd);
     text[len > 0 ? len : 0] = '\0';
     return len > 0;
+}
+
+static bool attribute_read(int device, const char *name, char text[ATTRIBUTE_BYTES])
+{
+    return attribute_read_from(device, name, 0, text);
 }
 
 /* virtio, Xen, loop and network block devices have no model. */
@@ -103,4 +110,46 @@ uint8_t medium_detect(const char *sysfs, uint64_t device)
     const uint8_t medium = device_medium(AT_FDCWD, path, 0);
     mem_free(path);
     return medium;
+}
+
+/* ---- the device ---- */
+
+/* Drives pad their serial numbers with spaces, and nothing else about the bytes is certain. */
+static void printable_copy(char *target, size_t size, const char *text)
+{
+    size_t len = 0;
+    for (text += strspn(text, " "); *text >= ' ' && *text <= '~' && len + 1 < size; text++) {
+        target[len++] = *text;
+    }
+    while (len > 0 && target[len - 1] == ' ') {
+        len--;
+    }
+    target[len] = '\0';
+}
+
+/* NVMe, virtio, and SCSI with SATA and USB. The kernel keeps a copy of the SCSI page, so reading it wakes no disk. */
+static void serial_read(const char *path, struct block_device *ret)
+{
+    char text[ATTRIBUTE_BYTES];
+    const int device = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (device < 0) {
+        return;
+    }
+    if (attribute_read(device, "device/serial", text) || attribute_read(device, "serial", text) ||
+        attribute_read_from(device, "device/vpd_pg80", VPD_HEADER_BYTES, text)) {
+        printable_copy(ret->serial, sizeof(ret->serial), text);
+    }
+    (void)close(device);
+}
+
+struct block_device medium_detect_device(const char *sysfs, uint64_t device)
+{
+    struct block_device found = { .name = "" };
+    char *path = dir_pool_disk_folder(sysfs, device);
+    if (path != NULL) {
+        printable_copy(found.name, sizeof(found.name), strrchr(path, '/') + 1);
+        serial_read(path, &found);
+    }
+    mem_free(path);
+    return found;
 }
