@@ -5,6 +5,7 @@
 #include "server/config/dir_limit_option.h"
 #include "server/config/supervision.h"
 #include "server/datadir/data_dir.h"
+#include "server/datadir/minio_layout.h"
 #include "storage-node/superblock.h"
 
 static void disk_add(const char *given, uint64_t cap_bytes)
@@ -34,8 +35,11 @@ void dir_limits_begin(const struct server_options *options)
         supervised_dirs_add(options->supervision);
         return;
     }
+    const bool is_beside_minio = options->command == SERVER_ALL && minio_layout_applies(options->dirs, options->dir_count);
     for (unsigned i = 0; i < options->dir_count; i++) {
-        disk_add(options->dirs[i], dir_limit_option_find(options, options->dirs[i]));
+        char *data_dir = is_beside_minio ? minio_layout_data_dir(options->dirs[i]) : mem_strdup(options->dirs[i]);
+        disk_add(data_dir, dir_limit_option_find(options, options->dirs[i]));
+        mem_free(data_dir);
     }
     if (options->command == SERVER_METADATA && options->data != NULL) {
         dir_limit_add(options->data, 0, "metadata");

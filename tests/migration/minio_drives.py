@@ -81,6 +81,19 @@ def the_oldest_release_without_aes_instructions(world):
     served_and_imported(*history_on(world, 4, package=OLDEST, GODEBUG="cpu.aes=off"))
 
 
+def a_cap_counts_only_the_new_store(world):
+    minio = DrivesMinio(world, 1, has_key=False)
+    minio.boto.create_bucket(Bucket="bucket")
+    minio.boto.put_object(Bucket="bucket", Key="large", Body=os.urandom(130 * MIB))
+    minio.stop()
+    before = minio.fingerprint()
+    up = paused(minio, "--dir-limit", "128MiB")
+    equal(up.ask("status")["capacity"]["size_bytes"], 128 * MIB, "the size")
+    up.boto.put_object(Bucket="bucket", Key="new", Body=os.urandom(MIB))
+    equal(up.stop(), 0, "the exit status")
+    equal(minio.fingerprint(), before, "MinIO's files")
+
+
 def flip_bytes(drive, rng):
     for path in drive.rglob("*"):
         if path.is_file() and path.name != "format.json" and path.stat().st_size > 0:
@@ -302,4 +315,5 @@ if __name__ == "__main__":
     run_cases("minio_drives", {case.__name__: case for case in (
         one_drive, four_drives, two_pools, the_oldest_release_without_aes_instructions, six_drives_missing_damaged_and_rolled_back,
         a_version_in_doubt_is_never_absent, ranges_and_listings_match, users_and_settings_come_once,
-        the_first_start_is_refused_with_the_remedy, what_cannot_be_read_blocks_the_finish, tiered_objects_and_sse_c_are_named)})
+        the_first_start_is_refused_with_the_remedy, what_cannot_be_read_blocks_the_finish, tiered_objects_and_sse_c_are_named,
+        a_cap_counts_only_the_new_store)})
