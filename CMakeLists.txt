@@ -33,12 +33,12 @@ if(CAIRN_STATIC_LIBRARIES)
 else()
     include(tools/dev/cmake/deps.cmake)
 endif()
-include(tools/dev/cmake/library_versions.cmake)
 
 add_compile_definitions(_GNU_SOURCE CAIRN_VERSION="${PROJECT_VERSION}" $<$<CONFIG:Debug>:CAIRN_SLOW_ASSERTS>)
 include_directories(${CMAKE_SOURCE_DIR})
 
 include(tools/dev/cmake/modules.cmake)
+include(tools/dev/cmake/highway_hash.cmake)
 
 # The description of the admin API.
 file(GLOB openapi_sources CONFIGURE_DEPENDS server/admin/openapi/*.yaml)
@@ -60,12 +60,13 @@ target_compile_options(cairn PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(cairn PRIVATE cairn_product)
 include(tools/dev/cmake/commit.cmake)
 include(tools/dev/cmake/console.cmake)
+include(tools/dev/cmake/library_versions.cmake)
 if(CAIRN_COVERAGE)
     include(tools/dev/cmake/coverage.cmake)
 endif()
 include(tools/dev/cmake/install.cmake)
 
-if(NOT CAIRN_STATIC_LIBRARIES)
+if(BUILD_TESTING)
     enable_testing()
     add_subdirectory(tests)
 endif()

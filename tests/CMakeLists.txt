@@ -25,13 +25,16 @@ else()
 endif()
 
 # The whole product as one shared object. Linking its archives into each of 200 test programs takes minutes and gigabytes.
-add_library(cairn_shared SHARED)
+add_library(cairn_shared SHARED ${HIGHWAY_HASH_OBJECTS})
+set_source_files_properties(${HIGHWAY_HASH_OBJECTS} PROPERTIES GENERATED ON)
+add_dependencies(cairn_shared cairn_features_migration_disks)
 foreach(module ${CAIRN_MODULES})
     target_sources(cairn_shared PRIVATE $<TARGET_OBJECTS:${module}>)
 endforeach()
 set(shared_libraries ${CAIRN_LIBRARIES})
-list(REMOVE_ITEM shared_libraries PkgConfig::RAFT) # its archive cannot go into a shared object
+list(REMOVE_ITEM shared_libraries PkgConfig::RAFT) # Debian's archive cannot go into a shared object; that of build/libraft can
 target_link_libraries(cairn_shared PUBLIC ${shared_libraries} ${RAFT_LINK_LIBRARIES})
+target_include_directories(cairn_shared SYSTEM PUBLIC ${RAFT_INCLUDE_DIRS})
 target_link_options(cairn_shared PRIVATE $<TARGET_PROPERTY:cairn_product,INTERFACE_LINK_OPTIONS>)
 
 add_custom_target(unit_tests) # all that ctest runs
@@ -45,6 +48,14 @@ foreach(source ${test_sources})
     add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(${name} PROPERTIES TIMEOUT 900)
 endforeach()
+
+if(CAIRN_IPSEC_MB)
+    target_compile_definitions(aead_test PRIVATE CAIRN_IPSEC_MB)
+endif()
+
+if(NOT CAIRN_LDAP)
+    target_compile_definitions(interrupted_calls_test PRIVATE CAIRN_WITHOUT_LDAP)
+endif()
 
 # Simulations that are too long for ctest: sim/run_upkeep.sh.
 foreach(name rebuild_scale upkeep_load)

@@ -7,17 +7,22 @@
  * spans two. flush_cf on one of several families would break that (a batch over two families could be cut),
  * so owners keep all state in this one family, with a table prefix in their keys.
  */
+#include "common/io/dir_limit.h"
 #include "common/io/kv_rocksdb_parts.h"
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/io/thread_supply.h"
 
+#include <fcntl.h>
+#include <linux/fs.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #define BLOOM_BITS_PER_KEY 10
 #define MEMTABLE_BLOOM_RATIO   0.01
@@ -68,7 +73,7 @@ static enum errc rocks_code(const char *text)
     if (text_starts(text, "Result incomplete")) {
         return ERRC_WOULD_BLOCK;
     }
-    if (strstr(text, "No space left") != NULL || strstr(text, "Out of Space") != NULL) {
+    if (strstr(text, "No space left") != NULL || strstr(text, "Out of Space") != NULL || strstr(text, "quota exceeded") != NULL) {
         return ERRC_NO_SPACE;
     }
     if (text_starts(text, "Invalid argument") && strstr(text, "does not exist") != NULL) {
@@ -86,6 +91,10 @@ enum errc rocks_check(char *text, struct error *e, const char *what)
         return ERRC_OK;
     }
     enum errc code = rocks_code(text);
+    const char *path = strchr(text, '/'); /* RocksDB names the file, and writes it without the env */
+    if (code == ERRC_NO_SPACE && path != NULL) {
+        (void)dir_limit_refused(path);
+    }
     if (code != ERRC_WOULD_BLOCK) {
         (void)error_set(e, code, "%s: %s", what, text);
     }
@@ -521,6 +530,24 @@ static rocksdb_options_t *rocks_options(const struct kv_options *given)
     return options;
 }
 
+/*
+ * RocksDB cannot open its files with O_NOATIME, so a read from the page cache would write to a sleeping disk. New files inherit this
+ * flag from their folder. A file system without it just goes on recording the times.
+ */
+static void access_times_disable(const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) {
+        return;
+    }
+    int flags = 0;
+    if (ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0 && (flags & FS_NOATIME_FL) == 0) {
+        flags |= FS_NOATIME_FL;
+        (void)ioctl(fd, FS_IOC_SETFLAGS, &flags);
+    }
+    (void)close(fd);
+}
+
 static enum errc rocks_open(struct kv_factory *factory, const char *path, const struct kv_options *given,
                             struct kv **ret_kv, struct error *e)
 {
@@ -562,6 +589,7 @@ static enum errc rocks_open(struct kv_factory *factory, const char *path, const 
         rocks_close(&rocks->kv);
         return rc;
     }
+    access_times_disable(path);
     *ret_kv = &rocks->kv;
     return ERRC_OK;
 }

@@ -82,7 +82,7 @@ struct server_options {
     bool accepts_data_loss;          /* --i-accept-data-loss */
     const char *from, *endpoint, *backup; /* of a rebuild: s3://BUCKET/PREFIX (of an init: a DIR), URL, a name; NULL: not given */
     uint32_t fsck_every_s;           /* between the runs that a leading voter begins by itself */
-    uint32_t scrub_every_s;          /* each disk completes a scrub within this time */
+    uint32_t scrub_every_s;          /* between the beginnings of two passes; 0: by the disk */
     uint32_t lifecycle_day_s;        /* of lifecycle rules: 86400, or less in a test */
     double cost_per_gib_month;       /* 0: none */
     uint32_t repair_wait_s;          /* how long a voter waits for a disk before it gives it up */
@@ -145,6 +145,8 @@ struct server_options {
     unsigned dir_count;
     const char *media[SERVER_DIRS_MAX]; /* each MEDIUM or MEDIUM:DIR */
     unsigned media_count;
+    const char *dir_limits[SERVER_DIRS_MAX]; /* each SIZE or SIZE:DIR */
+    unsigned dir_limit_count;
     struct minio_options minio;
     bool given[OPTION_ROWS_MAX];     /* the rows that the command line, the file or a variable has */
     const char *config;              /* NULL: none */

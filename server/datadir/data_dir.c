@@ -3,10 +3,12 @@
 #include "common/base/assert.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "server/datadir/dir_fitness.h"
 #include "server/datadir/folder_make.h"
 #include "server/datadir/history_file.h"
 #include "server/datadir/lock_file.h"
 #include "server/datadir/medium_detect.h"
+#include "server/datadir/minio_layout.h"
 #include "server/datadir/unfinished_format.h"
 #include "storage-node/superblock.h"
 
@@ -58,6 +60,9 @@ static enum errc dir_lock(struct env *env, struct data_dir *dir, struct error *e
     mem_free(path);
     enum errc rc = lock_file_take(env, dir->path, "another server", &dir->lock, e);
     dir->lock_made = rc == ERRC_OK && !there;
+    if (rc == ERRC_OK) {
+        dir_fitness_check(env, dir->path, dir->lock);
+    }
     return rc;
 }
 
@@ -118,6 +123,7 @@ enum errc data_dir_inspect(struct env *env, struct data_dir *dir, struct error *
     }
     dir->device = stat.device;
     dir->medium = medium_detect(MEDIUM_SYSFS, stat.device);
+    dir->block = medium_detect_device(MEDIUM_SYSFS, stat.device);
     dir->inode = stat.inode;
     struct superblock superblock;
     rc = superblock_read(env, dir->path, NULL, &superblock, &why);
@@ -126,7 +132,7 @@ enum errc data_dir_inspect(struct env *env, struct data_dir *dir, struct error *
     }
     if (rc != ERRC_OK && dir_is_minios(env, dir)) {
         return error_set(e, ERRC_INVALID,
-                         "'%s' holds MinIO data (it has .minio.sys) and was not changed: start with empty directories and copy the data; "
+                         "'%s' holds MinIO data (it has .minio.sys) and was not changed: only a new single server can start on it; "
                          "see docs/guides/from-minio.md",
                          dir->path);
     }
@@ -248,6 +254,23 @@ enum errc data_dirs_open(struct env *env, const char *const *paths, unsigned cou
     return rc;
 }
 
+enum errc data_dirs_open_single(struct env *env, const char *const *paths, unsigned count, struct data_dirs *ret_dirs, struct error *e)
+{
+    char *below[SERVER_DIRS_MAX];
+    ASSERT(count <= SERVER_DIRS_MAX);
+    if (!minio_layout_applies(paths, count)) {
+        return data_dirs_open(env, paths, count, ret_dirs, e);
+    }
+    for (unsigned i = 0; i < count; i++) {
+        below[i] = minio_layout_data_dir(paths[i]);
+    }
+    const enum errc rc = data_dirs_open(env, (const char *const *)below, count, ret_dirs, e);
+    for (unsigned i = 0; i < count; i++) {
+        mem_free(below[i]);
+    }
+    return rc;
+}
+
 enum errc data_dirs_open_held(struct env *env, const char *path, struct env_file *held, struct data_dirs *ret_dirs,
                               struct error *e)
 {
@@ -280,6 +303,7 @@ enum errc data_dir_prepare(struct env *env, struct data_dir *dir, struct error *
         }
         dir->device = made.device;
         dir->medium = medium_detect(MEDIUM_SYSFS, made.device);
+        dir->block = medium_detect_device(MEDIUM_SYSFS, made.device);
     }
     if (dir->lock == NULL) {
         enum errc rc = dir_lock(env, dir, e);
@@ -307,7 +331,8 @@ bool data_dir_is_plain(struct env *env, const struct data_dir *dir)
 {
     struct env_stat own;
     struct env_stat above;
-    char *path = mem_format("%s/..", dir->path);
+    char *drive = minio_layout_drive(dir->path), *path = mem_format("%s/..", drive);
+    mem_free(drive);
     bool plain = env->vt->stat_path(env, dir->path, &own, NULL) == ERRC_OK &&
                  env->vt->stat_path(env, path, &above, NULL) == ERRC_OK && own.device == above.device;
     mem_free(path);

@@ -44,6 +44,7 @@
 #include "server/cluster/survey_desk.h"
 #include "server/compat_mode.h"
 #include "server/config/minio_restrictions.h"
+#include "server/datadir/dir_limits.h"
 #include "server/datadir/dir_proof.h"
 #include "server/datadir/first_start.h"
 #include "server/fsck/disk_logs.h"
@@ -150,7 +151,7 @@ static enum errc start_ports(struct server *server, struct error *e)
 static enum errc start_dirs(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
-    enum errc rc = data_dirs_open(server->env, options->dirs, options->dir_count, &server->dirs, e);
+    enum errc rc = data_dirs_open_single(server->env, options->dirs, options->dir_count, &server->dirs, e);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -487,6 +488,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
         server_step_tls,
         start_ports,
         start_dirs,
+        server_step_minio_drives,
         server_step_credentials,
         server_step_executors,
         start_early_joins,
@@ -505,6 +507,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
         compat_mode_start,
         server_step_gateway,
         server_step_minio_compression,
+        server_step_minio_import,
         server_step_defaults,
         server_step_admin,
         server_step_front,
@@ -514,6 +517,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
     server->env = env_real();
     context_init(server, options);
     server->options = *options;
+    dir_limits_begin(options);
     server->keeper = key_keeper_create(server);
     server->context.root = principal_root(slice_str(ACCOUNT_ROOT), slice_str(ACCOUNT_ROOT_NAME));
     (void)pthread_mutex_init(&server->dirs_lock, NULL);
@@ -723,6 +727,7 @@ enum errc server_stop(struct server *server, struct stop_watch *watch)
     if (server->context.sources != NULL) {
         remote_pool_destroy(server->context.sources);
     }
+    server_minio_drives_close(server);
     survey_desk_free(server->surveys);
     metadata_client_done(&server->meta); /* its calls have ended with those who made them */
     block_cipher_destroy(server->admin.version_cipher);

@@ -7,7 +7,7 @@ import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
-from tools.dev.dist import sources
+from tools.dev.dist import raft, sources
 from tools.dev.dist.debian_archive import Archive, Package
 from tools.dev.dist.steps import ROOT, DistError, file_digest, fresh_folder, run, say, write
 
@@ -29,6 +29,7 @@ STATIC_PACKAGES = [
     StaticPackage("libarchive-dev", "archive", "BSD-2-Clause AND BSD-3-Clause"),
     StaticPackage("libargon2-dev", "argon2", "CC0-1.0 OR Apache-2.0"),
     StaticPackage("libbz2-dev", "bz2", "bzip2-1.0.6", copyright_package="libbz2-1.0"),
+    StaticPackage("libhighwayhash-dev", "highwayhash", "Apache-2.0"),
     StaticPackage("libhiredis-dev", "hiredis", "BSD-3-Clause"),
     StaticPackage("libicu-dev", "icuuc", "Unicode-3.0 AND ICU"),
     StaticPackage("libipsec-mb-dev", "IPSec_MB", "BSD-3-Clause", only_on="amd64"),
@@ -70,6 +71,10 @@ class Component:
     debian: int = sources.DEBIAN
 
 
+def recipe() -> str:
+    return " ".join(file_digest(Path(__file__).with_name(name)) for name in ("libraries.py", "raft.py", "sources.py"))
+
+
 class Libraries:
     """tools/dev/cmake/static_deps.cmake reads the folder: usr/include, every archive in lib, and the list in components."""
 
@@ -83,6 +88,11 @@ class Libraries:
         return ["-G", "Ninja", "-DCMAKE_SYSTEM_NAME=Linux", f"-DCMAKE_SYSTEM_PROCESSOR={self.processor}",
                 f"-DCMAKE_C_COMPILER={self.triplet}-gcc", "-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_C_FLAGS_RELEASE=-O2 -DNDEBUG"]
 
+    def are_built(self) -> bool:
+        """By this recipe, though Debian may have newer versions by now."""
+        stamp = self.folder / "inputs"
+        return stamp.exists() and stamp.read_text().endswith(recipe())
+
     def update(self) -> list[Component]:
         """Makes the folder again if Debian has a newer version of anything in it, or this recipe has changed."""
         names = [name for package in self.wanted for name in (package.name, package.copyright_package) if name]
@@ -90,13 +100,14 @@ class Libraries:
         packages += Archive(sources.SUITES[12], self.architecture).download(HEADER_PACKAGES)
         components = self._components(packages)
         inputs = "\n".join([*(package.path.name for package in packages), *(component.version for component in components),
-                            file_digest(Path(__file__))])
+                            recipe()])
         stamp = self.folder / "inputs"
         if not stamp.exists() or stamp.read_text() != inputs:
             say(f"building the libraries for {self.architecture}")
             self._unpack(packages)
-            self._build_raft()
+            raft.build(self.folder / "lib", self.folder / "usr/include", C_FLAGS, f"--host={self.triplet}")
             self._build_isal()
+            self._build_mpack()
             self._build_curl()
             write(self.folder / "components", "".join(f"{component.name} {component.version}\n" for component in components))
             write(stamp, inputs)
@@ -131,17 +142,6 @@ class Libraries:
             [archive] = (self.folder / "usr/lib").rglob(f"lib{name}.a")
             run(f"{self.triplet}-objcopy", *renames, archive, self.folder / "lib" / archive.name)
 
-    def _build_raft(self) -> None:
-        """Only its core: Cairn does the I/O itself."""
-        work = self.folder / "raft"
-        shutil.copytree(sources.fetch("raft")[0], work)
-        run("autoreconf", "--install", cwd=work)
-        run(work / "configure", f"--host={self.triplet}", "--disable-shared", "--disable-uv", "--disable-fixture", "--without-lz4",
-            f"CFLAGS=-O2 {C_FLAGS}", cwd=work)
-        run("make", f"-j{os.cpu_count()}", "libraft.la", cwd=work)
-        shutil.copy(work / ".libs/libraft.a", self.folder / "lib")
-        shutil.copy(work / "include/raft.h", self.folder / "usr/include")
-
     def _build_isal(self) -> None:
         work, archive = self.folder / "isal", self.folder / "lib/libisal.a"
         shutil.copytree(sources.fetch("libisal")[0], work)
@@ -153,6 +153,13 @@ class Libraries:
         fastest = {"amd64": "gf_2vect_dot_prod_avx512", "arm64": "gf_2vect_dot_prod_neon"}[self.architecture]
         if f" T {fastest}\n" not in run(f"{self.triplet}-nm", archive):  # its makefile leaves out what the assembler seems not to know
             raise DistError(f"ISA-L was built without {fastest}")
+
+    def _build_mpack(self) -> None:
+        """Debian's archive is not position-independent. Cairn uses only the core, which reads tokens."""
+        source, compiled = sources.fetch("libmpack")[0] / "src", self.folder / "mpack.o"
+        run(f"{self.triplet}-gcc", "-O2", *C_FLAGS.split(), "-c", source / "core.c", "-o", compiled)
+        run(f"{self.triplet}-ar", "rcD", self.folder / "lib/libmpack.a", compiled)
+        shutil.copy(source / "core.h", self.folder / "usr/include/mpack.h")
 
     def _build_curl(self) -> None:
         """Debian's archive needs Kerberos, LDAP, SSH and more. features/remote/http/system_ca.h finds the CA certificates at run time."""
