@@ -6,6 +6,7 @@
 #include "server/config/dir_pattern.h"
 #include "server/datadir/data_dir.h"
 #include "server/datadir/machine_file.h"
+#include "server/datadir/minio_layout.h"
 #include "server/datadir/process_identity.h"
 #include "storage-node/superblock.h"
 
@@ -16,11 +17,15 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-/* The data directory that an argument stands for. All arguments pass through here. */
-static char *argument_resolve(const char *argument)
+static char *argument_resolve(const char *argument, bool is_beside_minio)
 {
-    char *path = data_dir_path_resolve(argument);
-    return path != NULL ? path : mem_strdup(argument);
+    char *data_dir = is_beside_minio ? minio_layout_data_dir(argument) : mem_strdup(argument);
+    char *path = data_dir_path_resolve(data_dir);
+    if (path == NULL) {
+        return data_dir;
+    }
+    mem_free(data_dir);
+    return path;
 }
 
 static bool has_file(const char *folder, const char *name)
@@ -100,11 +105,11 @@ static enum errc voter_find(struct export_dirs *dirs, struct export_dir *dir, st
     return folder_lock(path, &dir->voter_lock_fd, e) == ERRC_OK ? cluster_check(dirs, path, identity.cluster, e) : e->code;
 }
 
-static enum errc dir_add(struct export_dirs *dirs, const char *argument, struct error *e)
+static enum errc dir_add(struct export_dirs *dirs, const char *argument, bool is_beside_minio, struct error *e)
 {
     struct export_dir *dir = &dirs->of[dirs->count++];
     struct error why = ERROR_INIT;
-    *dir = (struct export_dir){ .path = argument_resolve(argument), .lock_fd = -1, .voter_lock_fd = -1 };
+    *dir = (struct export_dir){ .path = argument_resolve(argument, is_beside_minio), .lock_fd = -1, .voter_lock_fd = -1 };
     FOR_EACH_OF (other, dirs->of, dirs->count - 1) {
         if (strcmp(other->path, dir->path) == 0) {
             return error_set(e, ERRC_INVALID, "'%s' is given twice", dir->path);
@@ -133,8 +138,9 @@ enum errc export_dirs_open(char *const *patterns, unsigned count, struct export_
             argument_count += added;
         }
     }
+    const bool is_beside_minio = minio_layout_applies((const char *const *)arguments, argument_count);
     for (unsigned i = 0; i < argument_count && e->code == ERRC_OK; i++) {
-        (void)dir_add(ret, arguments[i], e);
+        (void)dir_add(ret, arguments[i], is_beside_minio, e);
     }
     dir_pattern_free(arguments, argument_count);
     if (e->code == ERRC_OK && cluster_id_is_zero(ret->cluster)) {
@@ -150,10 +156,12 @@ enum errc export_dirs_check_outside(const struct export_dirs *dirs, const char *
         return error_set(e, ERRC_NOT_FOUND, "the parent directory of '%s' does not exist", path);
     }
     FOR_EACH_OF (dir, dirs->of, dirs->count) {
-        const size_t len = strlen(dir->path);
-        if (e->code == ERRC_OK && strncmp(real, dir->path, len) == 0 && (real[len] == '/' || real[len] == '\0')) {
-            (void)error_set(e, ERRC_INVALID, "'%s' is inside '%s', which must not change: choose another place", path, dir->path);
+        char *drive = minio_layout_drive(dir->path);
+        const size_t len = strlen(drive);
+        if (e->code == ERRC_OK && strncmp(real, drive, len) == 0 && (real[len] == '/' || real[len] == '\0')) {
+            (void)error_set(e, ERRC_INVALID, "'%s' is inside '%s', which must not change: choose another place", path, drive);
         }
+        mem_free(drive);
     }
     mem_free(real);
     return e->code;

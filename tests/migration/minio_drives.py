@@ -94,6 +94,23 @@ def a_cap_counts_only_the_new_store(world):
     equal(minio.fingerprint(), before, "MinIO's files")
 
 
+def an_export_finds_the_store_beside_minio(world):
+    minio = DrivesMinio(world, 4, has_key=False)
+    minio.boto.create_bucket(Bucket="bucket")
+    minio.boto.put_object(Bucket="bucket", Key="old", Body=b"bytes")
+    minio.stop()
+    paused(minio).stop()
+    early, late = Path(world.base, "early"), Path(world.base, "late")
+    has(world.cairn("export", *minio.drives, "--to", minio.drives[0] / "out").stderr, "must not change", "a folder on a drive")
+    unfinished = world.cairn("export", *minio.drives, "--to", early)
+    has(unfinished.stdout + unfinished.stderr, "migration is not finished", "an export during the import")
+    up = minio.cairn()
+    finish(up)
+    up.stop()
+    equal([unfinished.returncode, world.cairn("export", *minio.drives, "--to", late).returncode], [1, 0], "the exit statuses")
+    equal((late / "objects/bucket/old").read_bytes(), b"bytes", "the exported file")
+
+
 def flip_bytes(drive, rng):
     for path in drive.rglob("*"):
         if path.is_file() and path.name != "format.json" and path.stat().st_size > 0:
@@ -316,4 +333,4 @@ if __name__ == "__main__":
         one_drive, four_drives, two_pools, the_oldest_release_without_aes_instructions, six_drives_missing_damaged_and_rolled_back,
         a_version_in_doubt_is_never_absent, ranges_and_listings_match, users_and_settings_come_once,
         the_first_start_is_refused_with_the_remedy, what_cannot_be_read_blocks_the_finish, tiered_objects_and_sse_c_are_named,
-        a_cap_counts_only_the_new_store)})
+        a_cap_counts_only_the_new_store, an_export_finds_the_store_beside_minio)})
