@@ -140,6 +140,20 @@ static bool object_is_valid(struct xl_version *version)
            parts_read(version, NULL, &version->part_count);
 }
 
+/* MinIO keeps a deleted version until its tier or its replicas have deleted it too. */
+static bool is_deleted(const struct xl_version *version)
+{
+    static const char *const states[] = { "PENDING", "FAILED", "COMPLETE" };
+    struct slice value;
+    (void)xl_metadata_find(version->system, "x-minio-internal-purgestatus", &value);
+    for (size_t i = 0; i < sizeof(states) / sizeof(states[0]) && value.len > 0; i++) {
+        if (memmem(value.data, value.len, states[i], strlen(states[i])) != NULL) {
+            return true;
+        }
+    }
+    return xl_metadata_find(version->system, "x-minio-internal-free-version", &value);
+}
+
 static enum errc version_add(struct slice encoded, const uint8_t *only_id, struct enc *versions, struct error *e)
 {
     struct dec wrapper = dec_of(encoded), type_field = message_pack_member(&wrapper, "Type");
@@ -160,9 +174,7 @@ static enum errc version_add(struct slice encoded, const uint8_t *only_id, struc
     if (is_unknown) {
         return format_report(e);
     }
-    struct slice unused;
-    const bool is_tier_leftover = xl_metadata_find(version.system, "x-minio-internal-free-version", &unused); /* no client sees it */
-    if (!is_tier_leftover && (only_id == NULL || memcmp(only_id, version.id, XL_UUID_BYTES) == 0)) {
+    if (!is_deleted(&version) && (only_id == NULL || memcmp(only_id, version.id, XL_UUID_BYTES) == 0)) {
         enc_raw(versions, &version, sizeof(version));
     }
     return ERRC_OK;
