@@ -3,8 +3,8 @@
  *
  * | # | The first start                                        | After a crash here                                             |
  * | 1 | The drives are checked, and the store is formatted.    | MinIO's files are as they were. The next start goes on.        |
- * | 2 | Policies, groups and users are imported.               | The next start finds those that exist, and adds the others.    |
- * | 3 | The remote is added, and a migration for each bucket.  | Likewise. No client has been served.                           |
+ * | 2 | The remote is added, and the buckets are checked.      | Likewise. MinIO may run again, to remove a cause of refusal.   |
+ * | 3 | Policies, groups, users and buckets are imported.      | The next start adds what is missing, unless MinIO has run.     |
  * | 4 | The record of the import is stored. The ports open.    | Nothing is imported again, so what is deleted stays deleted.   |
  */
 #include "common/base/mem.h"
@@ -98,8 +98,12 @@ void server_minio_drives_close(struct server *server)
 
 /* ---- the import ---- */
 
+/* `record` is NULL while the buckets are only checked. */
 static void skipped_note(json_t *record, const char *kind, const char *name, const char *reason)
 {
+    if (record == NULL) {
+        return;
+    }
     json_t *skipped = json_object_get(record, "skipped"), *count = json_object_get(record, "skipped_count");
     LOG_WARN(log_event("minio_import_skipped"), log_text("kind", kind), log_text("name", name), log_text("reason", reason));
     (void)json_integer_set(count, json_integer_value(count) + 1);
@@ -185,13 +189,44 @@ static json_t *start_body(const char *bucket, const char *member, json_t *value)
     return json_pack("{s:s,s:s,s:O}", "remote", LOCAL_SOURCE_REMOTE, "bucket", bucket, member, value);
 }
 
-static enum errc bucket_import(struct server *server, const char *bucket, json_t *record, struct error *e)
+static bool bucket_import(struct server *server, const char *bucket, json_t *record, struct error *e)
 {
     json_auto_t *without = json_array(), *plan = command_run(server, admin_migration_start, start_body(bucket, "dry_run", json_true()), e);
-    json_auto_t *started = plan != NULL && problems_waive(bucket, plan, without, record, e) == ERRC_OK
-                               ? command_run(server, admin_migration_start, start_body(bucket, "without", without), e)
-                               : NULL;
-    return started != NULL ? ERRC_OK : error_wrap(e, "MinIO's bucket '%s' cannot be served, so change or remove it with MinIO", bucket);
+    if (plan == NULL || problems_waive(bucket, plan, without, record, e) != ERRC_OK) {
+        return false;
+    }
+    if (record == NULL) {
+        return true;
+    }
+    json_auto_t *started = command_run(server, admin_migration_start, start_body(bucket, "without", without), e);
+    return started != NULL;
+}
+
+/* Without a record, it only checks that each can be imported. */
+static enum errc buckets_import(struct server *server, const json_t *buckets, json_t *record, struct error *e)
+{
+    for (size_t i = 0; i < json_array_size(buckets); i++) {
+        const char *bucket = json_string_value(json_array_get(buckets, i));
+        if (!bucket_import(server, bucket, record, e)) {
+            return error_wrap(e, "MinIO's bucket '%s' cannot be served, so change or remove it with MinIO", bucket);
+        }
+    }
+    return ERRC_OK;
+}
+
+/* An import only adds, so going on would keep the users, grants and objects that MinIO has removed since an earlier attempt. */
+static enum errc attempt_begin(struct server *server, const json_t *earlier, json_int_t last_write_ns, struct error *e)
+{
+    const json_t *earlier_write_ns = json_object_get(earlier, "last_write_ns");
+    if (earlier_write_ns == NULL) {
+        return json_setting_put(&server->context, SETTING_MINIO_DRIVES, json_pack("{s:I}", "last_write_ns", last_write_ns), e);
+    }
+    if (last_write_ns > json_integer_value(earlier_write_ns)) {
+        return error_set(e, ERRC_CONFLICT,
+                         "MinIO has run since the first start was interrupted, so what that imported may be outdated: move the folder "
+                         "'" MINIO_LAYOUT_FOLDER "' out of each directory, and start again");
+    }
+    return ERRC_OK;
 }
 
 static void tiers_note(const struct drive_view *view, json_t *record)
@@ -204,24 +239,23 @@ static void tiers_note(const struct drive_view *view, json_t *record)
     enc_free(&tiers);
 }
 
-static enum errc import_run(struct server *server, struct error *e)
+static enum errc import_run(struct server *server, const json_t *earlier, struct error *e)
 {
     DRIVE_VIEW(view, server->minio_source->drives);
     struct iam_archive archive = { .files = { NULL } };
+    const json_int_t last_write_ns = (json_int_t)drive_view_last_write_ns(&view);
     json_auto_t *buckets = json_array();
-    json_auto_t *record = json_pack("{s:s,s:I,s:i,s:[]}", "deployment", view.drives->deployment, "last_write_ns",
-                                    (json_int_t)drive_view_last_write_ns(&view), "skipped_count", 0, "skipped");
-    const bool has_users = drives_check(&view, &archive, e) == ERRC_OK && identities_import(server, &archive, record, e) == ERRC_OK;
+    json_auto_t *record = json_pack("{s:s,s:i,s:I,s:i,s:[]}", "deployment", view.drives->deployment, "pools", (int)view.drives->pool_count,
+                                    "last_write_ns", last_write_ns, "skipped_count", 0, "skipped");
+    const bool is_accepted = drives_check(&view, &archive, e) == ERRC_OK && disk_buckets_list(&view, buckets, e) == ERRC_OK &&
+                             remote_add(server, e) == ERRC_OK && buckets_import(server, buckets, NULL, e) == ERRC_OK;
+    const bool has_users = is_accepted && attempt_begin(server, earlier, last_write_ns, e) == ERRC_OK &&
+                           identities_import(server, &archive, record, e) == ERRC_OK;
     iam_archive_close(&archive);
-    if (!has_users || disk_buckets_list(&view, buckets, e) != ERRC_OK || remote_add(server, e) != ERRC_OK) {
+    if (!has_users || buckets_import(server, buckets, record, e) != ERRC_OK) {
         return e->code;
     }
     tiers_note(&view, record);
-    for (size_t i = 0; i < json_array_size(buckets); i++) {
-        if (bucket_import(server, json_string_value(json_array_get(buckets, i)), record, e) != ERRC_OK) {
-            return e->code;
-        }
-    }
     LOG_INFO(log_event("minio_import_started"), log_u64("buckets", json_array_size(buckets)), log_u64("drives", view.drives->drive_count),
              log_u64("missing", view.missing_count));
     return json_setting_put(&server->context, SETTING_MINIO_DRIVES, json_incref(record), e);
@@ -245,6 +279,12 @@ enum errc server_step_minio_import(struct server *server, struct error *e)
         server_minio_drives_close(server);
         return ERRC_OK;
     }
+    if (json_integer_value(json_object_get(record, "pools")) > server->minio_source->drives->pool_count) {
+        /* Only its own drives describe a pool, so its keys would pass for absent. */
+        LOG_WARN(log_event("minio_drives_unreadable"), log_text("error", "all drives of a pool are missing: mount them, and restart"));
+        server_minio_drives_close(server);
+        return ERRC_OK;
+    }
     remote_pool_attach(server->context.sources, &server->minio_source->local);
-    return deployment != NULL ? ERRC_OK : import_run(server, e);
+    return deployment != NULL ? ERRC_OK : import_run(server, record, e);
 }

@@ -72,8 +72,52 @@ def four_drives(world):
 def two_pools(world):
     minio, expected = history_on(world, 2, pools=2, has_key=False)
     minio.stop()
-    world.refused(minio.drives[:2], ["2 pools", "name them all"], env=minio.shared_variables())
+    for pool in (minio.drives[:2], minio.drives[2:]):
+        world.refused(pool, ["2 pools", "name them all"], env=minio.shared_variables())
     served_and_imported(minio, expected)
+
+
+def a_pool_that_is_missing_at_a_restart_is_not_empty(world):
+    minio = DrivesMinio(world, 2, pools=2, has_key=False)
+    minio.boto.create_bucket(Bucket="bucket")
+    minio.boto.put_object(Bucket="bucket", Key="key", Body=b"bytes")
+    minio.cairn().stop()
+    for drive in minio.drives[2:]:
+        (drive / ".minio.sys").rename(drive / ".hidden")
+    up = minio.cairn()
+    equal(status_of(up.boto.get_object, Bucket="bucket", Key="unknown"), 503, "a read of a key that the second pool may have")
+    equal(status_of(up.boto.list_objects_v2, Bucket="bucket"), 503, "a listing")
+    has(up.log, ["minio_drives_unreadable", "pool"], "the log")
+    up.stop()
+    for drive in minio.drives[2:]:
+        (drive / ".hidden").rename(drive / ".minio.sys")
+    up = minio.cairn()
+    equal(status_of(up.boto.get_object, Bucket="bucket", Key="unknown"), 404, "that read with the pool back")
+    finish(up)
+
+
+def a_deletion_that_waits_for_replication_counts(world):
+    minio, replica = DrivesMinio(world, 1, has_key=False), Minio(world, "replica")
+    s3 = minio.boto
+    for side in (s3, replica.boto):
+        side.create_bucket(Bucket="bucket")
+        side.put_bucket_versioning(Bucket="bucket", VersioningConfiguration={"Status": "Enabled"})
+    minio.mc("replicate", "add", "old/bucket", "--replicate", "delete,delete-marker", "--remote-bucket",
+             f"http://{replica.keys[0]}:{replica.keys[1]}@127.0.0.1:{replica.port}/bucket")
+    keys = ("twice", "twice", "once", "hidden")
+    ids = [s3.put_object(Bucket="bucket", Key=key, Body=b"bytes")["VersionId"] for key in keys]
+    until("MinIO has replicated them", lambda: all(
+        s3.head_object(Bucket="bucket", Key=key, VersionId=version).get("ReplicationStatus") == "COMPLETED"
+        for key, version in zip(keys, ids, strict=True)))
+    replica.stop()
+    marker = s3.delete_object(Bucket="bucket", Key="hidden")["VersionId"]
+    for key, version in (("twice", ids[1]), ("once", ids[2])):
+        s3.delete_object(Bucket="bucket", Key=key, VersionId=version)
+    true((minio.drives[0] / "bucket/once/xl.meta").exists(), "MinIO keeps the deleted version for now")
+    up = minio.cairn()
+    finish(up)
+    listing = up.boto.list_object_versions(Bucket="bucket")
+    equal([row["VersionId"] for row in listing["Versions"] + listing["DeleteMarkers"]], [ids[3], ids[0], marker], "the versions")
 
 
 def the_oldest_release_without_aes_instructions(world):
@@ -255,6 +299,52 @@ def the_first_start_is_refused_with_the_remedy(world):
     minio.cairn(**variables)
 
 
+def a_refused_start_keeps_nothing_that_minio_then_revokes(world):
+    minio = DrivesMinio(world, 1, has_key=False)
+    minio.boto.create_bucket(Bucket="bucket")
+    minio.mc("admin", "user", "add", "old", "bob", "bob-secret")
+    minio.mc("admin", "policy", "attach", "old", "readwrite", "--user", "bob")
+    minio.stop()
+    (minio.drives[0] / "Old_Name").mkdir()
+    up = world.spawn(minio.drives, env=minio.shared_variables())
+    equal(up.wait_for_end(), 1, "the exit status")
+    has(up.log, "'Old_Name' cannot be served", "the message")
+    (minio.drives[0] / "Old_Name").rmdir()
+    minio.start()
+    minio.mc("admin", "user", "disable", "old", "bob")
+    equal(status_of(client(minio.cairn().port, "bob", "bob-secret").list_buckets), 403, "the user that MinIO has disabled")
+
+
+def an_interrupted_start_goes_on_only_if_minio_has_not_run(world):
+    minio = DrivesMinio(world, 1, has_key=False)
+    buckets = [f"bucket-{number}" for number in range(60)]
+    for bucket in buckets:
+        minio.boto.create_bucket(Bucket=bucket)
+    for name in ("ann", "Ann"):  # the second is logged as skipped, before any bucket is imported
+        minio.mc("admin", "user", "add", "old", name, f"{name}-secret")
+    minio.stop()
+
+    def interrupt():
+        up = world.spawn(minio.drives, env=minio.shared_variables())
+        while "minio_import_skipped" not in up.log:
+            true(up.process.poll() is None, f"the start has ended: {up.log}")
+        up.process.kill()
+        up.process.wait()
+        true("minio_import_started" not in up.log, "the start was interrupted in time")
+    interrupt()
+    up = minio.cairn()
+    equal({row["Name"] for row in up.boto.list_buckets()["Buckets"]} & set(buckets), set(buckets), "the buckets after a second start")
+    up.stop()
+    minio.forget_cairn()
+    interrupt()
+    minio.start()
+    minio.mc("admin", "user", "remove", "old", "Ann")
+    minio.stop()
+    up = world.spawn(minio.drives, env=minio.shared_variables())
+    equal(up.wait_for_end(), 1, "the exit status once MinIO has run")
+    has(up.log, ["MinIO has run since", ".cairn"], "the message")
+
+
 def what_cannot_be_read_blocks_the_finish(world):
     minio = DrivesMinio(world, 1, has_key=False)
     minio.boto.create_bucket(Bucket="bucket")
@@ -316,4 +406,5 @@ if __name__ == "__main__":
         one_drive, four_drives, two_pools, the_oldest_release_without_aes_instructions, six_drives_missing_damaged_and_rolled_back,
         a_version_in_doubt_is_never_absent, ranges_and_listings_match, users_and_settings_come_once,
         the_first_start_is_refused_with_the_remedy, what_cannot_be_read_blocks_the_finish, tiered_objects_and_sse_c_are_named,
-        a_cap_counts_only_the_new_store)})
+        a_cap_counts_only_the_new_store, a_pool_that_is_missing_at_a_restart_is_not_empty, a_deletion_that_waits_for_replication_counts,
+        a_refused_start_keeps_nothing_that_minio_then_revokes, an_interrupted_start_goes_on_only_if_minio_has_not_run)})
