@@ -112,6 +112,22 @@ static void skipped_note(json_t *record, const char *kind, const char *name, con
     }
 }
 
+/* With LDAP, newer releases refuse the users that they have stored, so nobody had a reason to revoke those. */
+static enum errc dormant_users_disable(const struct drive_view *view, struct iam_archive *archive, json_t *record, struct error *e)
+{
+    json_t *users = archive->files[IAM_FILE_USERS];
+    bool uses_ldap = false;
+    const enum errc rc = minio_check_uses_ldap(view, &uses_ldap, e);
+    if (rc != ERRC_OK || !uses_ldap || json_object_size(users) == 0) {
+        return rc;
+    }
+    for (void *member = json_object_iter(users); member != NULL; member = json_object_iter_next(users, member)) {
+        (void)json_object_set_new(json_object_iter_value(member), "status", json_string("disabled"));
+    }
+    skipped_note(record, "status", "all users", "MinIO used LDAP, so its own users are disabled: run 'cairn user enable' for those in use");
+    return ERRC_OK;
+}
+
 static enum errc identities_import(struct server *server, const struct iam_archive *archive, json_t *record, struct error *e)
 {
     const char *root_key = server->credentials.access_key;
@@ -250,6 +266,7 @@ static enum errc import_run(struct server *server, const json_t *earlier, struct
     const bool is_accepted = drives_check(&view, &archive, e) == ERRC_OK && disk_buckets_list(&view, buckets, e) == ERRC_OK &&
                              remote_add(server, e) == ERRC_OK && buckets_import(server, buckets, NULL, e) == ERRC_OK;
     const bool has_users = is_accepted && attempt_begin(server, earlier, last_write_ns, e) == ERRC_OK &&
+                           dormant_users_disable(&view, &archive, record, e) == ERRC_OK &&
                            identities_import(server, &archive, record, e) == ERRC_OK;
     iam_archive_close(&archive);
     if (!has_users || buckets_import(server, buckets, record, e) != ERRC_OK) {

@@ -17,6 +17,7 @@ from tests.harness.counter import equal, true
 from tests.harness.process import run
 from tests.harness.server_world import has, run_cases
 from tests.harness.waiting import until
+from tests.iam.federation_world import PEOPLE, SERVICE, SERVICE_PASSWORD, Slapd
 from tests.migration.drives_world import OLDEST, REMOTE, DrivesMinio, assert_snapshot, compressible, finish, snapshot, write_history
 from tests.migration.migration_world import KMS_KEY, MIB, Minio, client, code_of, fill, put_parts
 
@@ -276,6 +277,32 @@ def users_and_settings_come_once(world):
     equal(rights(minio.port), expected, "the way back")
 
 
+def users_that_ldap_has_replaced_stay_locked_out(world):
+    minio = DrivesMinio(world, 1, has_key=False)
+    for line in ("admin user add old bob bob-secret", "admin policy attach old readwrite --user bob",
+                 "admin user svcacct add old bob --access-key bob-key --secret-key bob-key-secret"):
+        minio.mc(*line.split())
+
+    def answers(port):
+        return [status_of(client(port, name, f"{name}-secret").list_buckets) for name in ("bob", "bob-key")]
+    up = minio.cairn(MINIO_IDENTITY_LDAP_SERVER_ADDR="ldap.invalid:636")
+    equal(answers(up.port), [403, 403], "with LDAP in the variables")
+    up.stop()
+    minio.forget_cairn()
+    with Slapd(world) as directory:
+        minio.start()
+        minio.mc("idp", "ldap", "add", "old", f"server_addr=127.0.0.1:{directory.port}", "server_insecure=on", f"lookup_bind_dn={SERVICE}",
+                 f"lookup_bind_password={SERVICE_PASSWORD}", f"user_dn_search_base_dn={PEOPLE}", "user_dn_search_filter=(uid=%s)")
+        minio.stop()
+        minio.start()
+        equal(answers(minio.port), [403, 403], "MinIO with LDAP")
+        up = minio.cairn()
+    equal(answers(up.port), [403, 403], "with LDAP in the stored configuration")
+    has(up.log, "cairn user enable", "the log")
+    up.ask("user", "enable", "bob")
+    equal(answers(up.port), [200, 200], "once the user is enabled")
+
+
 def the_first_start_is_refused_with_the_remedy(world):
     minio = DrivesMinio(world, 4)
     minio.mc("admin", "config", "set", "old", "api", "cors_allow_origin=https://app.example.org")
@@ -407,4 +434,5 @@ if __name__ == "__main__":
         a_version_in_doubt_is_never_absent, ranges_and_listings_match, users_and_settings_come_once,
         the_first_start_is_refused_with_the_remedy, what_cannot_be_read_blocks_the_finish, tiered_objects_and_sse_c_are_named,
         a_cap_counts_only_the_new_store, a_pool_that_is_missing_at_a_restart_is_not_empty, a_deletion_that_waits_for_replication_counts,
-        a_refused_start_keeps_nothing_that_minio_then_revokes, an_interrupted_start_goes_on_only_if_minio_has_not_run)})
+        a_refused_start_keeps_nothing_that_minio_then_revokes, an_interrupted_start_goes_on_only_if_minio_has_not_run,
+        users_that_ldap_has_replaced_stay_locked_out)})

@@ -115,12 +115,12 @@ static const struct restriction {
     { "policy_opa", "url", "", "MINIO_POLICY_OPA_URL", "off once you accept that only policies decide" },
 };
 
-static const char *stored_value(const json_t *config, const struct restriction *restriction)
+static const char *stored_value(const json_t *config, const char *subsystem, const char *wanted)
 {
-    const json_t *pairs = json_object_get(json_object_get(config, restriction->subsystem), "_");
+    const json_t *pairs = json_object_get(json_object_get(config, subsystem), "_");
     for (size_t i = 0; i < json_array_size(pairs); i++) {
         const char *key = NULL, *value = NULL;
-        if (json_unpack(json_array_get(pairs, i), "{s:s,s:s}", "key", &key, "value", &value) == 0 && strcmp(key, restriction->key) == 0) {
+        if (json_unpack(json_array_get(pairs, i), "{s:s,s:s}", "key", &key, "value", &value) == 0 && strcmp(key, wanted) == 0) {
             return value;
         }
     }
@@ -135,13 +135,28 @@ static enum errc config_check(const struct drive_view *view, struct error *e)
         return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
     }
     FOR_EACH_OF (restriction, restrictions, sizeof(restrictions) / sizeof(restrictions[0])) {
-        const char *value = stored_value(config, restriction), *override = getenv(restriction->variable);
+        const char *value = stored_value(config, restriction->subsystem, restriction->key), *override = getenv(restriction->variable);
         if (value[0] != '\0' && strcasecmp(value, restriction->open_value) != 0 && (override == NULL || override[0] == '\0')) {
             return error_set(e, ERRC_INVALID, "MinIO's stored setting '%s %s' restricts access, and would be lost: set %s to %s",
                              restriction->subsystem, restriction->key, restriction->variable, restriction->remedy);
         }
     }
     return ERRC_OK;
+}
+
+static const char *ldap_value(const json_t *config, const char *key, const char *variable)
+{
+    const char *override = getenv(variable);
+    return override != NULL && override[0] != '\0' ? override : stored_value(config, "identity_ldap", key);
+}
+
+enum errc minio_check_uses_ldap(const struct drive_view *view, bool *ret_uses, struct error *e)
+{
+    json_auto_t *config = NULL;
+    const enum errc rc = system_file_json(view, slice_str("config/config.json"), &config, e);
+    *ret_uses = ldap_value(config, "server_addr", "MINIO_IDENTITY_LDAP_SERVER_ADDR")[0] != '\0' &&
+                strcasecmp(ldap_value(config, "enable", "MINIO_IDENTITY_LDAP_ENABLE"), "off") != 0;
+    return rc == ERRC_NOT_FOUND ? ERRC_OK : rc;
 }
 
 /* ---- the drives ---- */

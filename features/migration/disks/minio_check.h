@@ -8,5 +8,7 @@
 MUST_CHECK enum errc minio_check_not_running(const struct minio_drives *drives, struct error *e);
 /* The drives are all on this machine, enough of them are there, and MinIO's stored configuration restricts nothing that would be lost. */
 MUST_CHECK enum errc minio_check_importable(const struct drive_view *view, struct error *e);
+/* By its stored configuration, or by this process's variables. */
+MUST_CHECK enum errc minio_check_uses_ldap(const struct drive_view *view, bool *ret_uses, struct error *e);
 
 #endif
