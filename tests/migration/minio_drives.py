@@ -144,7 +144,10 @@ def an_export_finds_the_store_beside_minio(world):
     minio.boto.create_bucket(Bucket="bucket")
     minio.boto.put_object(Bucket="bucket", Key="old", Body=b"bytes")
     minio.stop()
-    paused(minio).stop()
+    up = paused(minio)
+    has(up.run("remote", "add", "second", f"http://{REMOTE}.invalid", "--access-key", "any", "--secret-key", "any-secret", status=1).stderr,
+        "reserved", "a second remote for the drives")
+    up.stop()
     early, late = Path(world.base, "early"), Path(world.base, "late")
     has(world.cairn("export", *minio.drives, "--to", minio.drives[0] / "out").stderr, "must not change", "a folder on a drive")
     unfinished = world.cairn("export", *minio.drives, "--to", early)

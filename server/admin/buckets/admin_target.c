@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "features/identity/store/users_change.h"
 #include "features/journal/courier.h"
+#include "features/remote/pool/local_source.h"
 #include "features/remote/pool/remote_config.h"
 #include "features/remote/targets/target_kind.h"
 #include "features/replication/bucket/replicator.h"
@@ -367,7 +368,11 @@ unsigned admin_remote_add(const struct admin_query *query, json_t **ret_json, st
     if (status != 200) {
         return status;
     }
-    status = remote_config_read(settings, &config, e) == ERRC_OK ? target_add(query, &remote_kind, &config.target, ret_json, e) : 400;
+    status = remote_config_read(settings, &config, e) == ERRC_OK ? 200 : 400;
+    if (status == 200 && query->wait != NULL && strcmp(config.target.host, LOCAL_SOURCE_HOST) == 0) { /* it asks for no keys */
+        status = server_fail(e, 400, "that URL is reserved for the first start on MinIO's drives");
+    }
+    status = status == 200 ? target_add(query, &remote_kind, &config.target, ret_json, e) : status;
     remote_config_end(&config);
     return status;
 }
