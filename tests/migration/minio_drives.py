@@ -145,7 +145,7 @@ def an_export_finds_the_store_beside_minio(world):
     minio.boto.put_object(Bucket="bucket", Key="old", Body=b"bytes")
     minio.stop()
     up = paused(minio)
-    has(up.run("remote", "add", "second", f"http://{REMOTE}.invalid", "--access-key", "any", "--secret-key", "any-secret", status=1).stderr,
+    has(up.run("remote", "add", "second", f"http://{REMOTE}.invalid", "access-key=any", "secret-key=any-secret", status=1).stderr,
         "reserved", "a second remote for the drives")
     up.stop()
     early, late = Path(world.base, "early"), Path(world.base, "late")
