@@ -21,12 +21,15 @@ static const struct unsigned_row {
     { S3_RESOURCE_BUCKET, USE_NARROWS, S3_ERROR_NONE,
       "continuation-token delimiter encoding-type fetch-owner key-marker list-type marker max-keys max-uploads prefix start-after "
       "upload-id-marker version-id-marker" },
-    { S3_RESOURCE_OBJECT, USE_NARROWS, S3_ERROR_NONE, "encoding-type max-parts part-number-marker" },
+    { S3_RESOURCE_OBJECT, USE_NARROWS, S3_ERROR_NONE,
+      "annotation-prefix continuation-token encoding-type max-annotation-results max-parts part-number-marker" },
     { S3_RESOURCE_BUCKET, USE_IN_READS, S3_ERROR_ACCESS_DENIED, "id" },
     { S3_RESOURCE_BUCKET, USE_BY_SIGNER, S3_ERROR_ACCESS_DENIED,
       "abac ack changes default-storage-class encryption events intelligent-tiering max ownershipControls policyStatus publicAccessBlock "
-      "reader since suffix wait" },
-    { S3_RESOURCE_OBJECT, USE_BY_SIGNER, S3_ERROR_ACCESS_DENIED, "append attributes legal-hold part renameObject replica retention" },
+      "metadataConfiguration metadataTable reader since suffix wait" },
+    { S3_RESOURCE_OBJECT, USE_BY_SIGNER, S3_ERROR_ACCESS_DENIED,
+      "annotation annotationName append attributes legal-hold part renameObject replica retention" },
+    { S3_RESOURCE_SERVICE, USE_BY_SIGNER, S3_ERROR_ACCESS_DENIED, "max-directory-buckets" },
     { S3_RESOURCE_TAGGED, USE_BY_SIGNER, S3_ERROR_ACCESS_DENIED, "tagKeys" },
     { S3_RESOURCE_BUCKET, USE_BY_SIGNER, S3_ERROR_INVALID_REQUEST, "metadata" },
     { S3_RESOURCE_OBJECT, USE_BY_SIGNER, S3_ERROR_INVALID_REQUEST, "lambdaArn transform transform-*" },

@@ -27,7 +27,9 @@ static const struct s3_xml_rule filter_fields[] = { { .name = "S3Key", .max = 1,
     { .name = "Event", .min = 1, .max = S3_XML_MANY, .kind = S3_XML_TOKEN }, { .name = "Filter", .max = 1, .children = filter_fields }
 static const struct s3_xml_rule topic_fields[] = { CONFIGURATION("Topic"), S3_XML_RULES_END };
 static const struct s3_xml_rule queue_fields[] = { CONFIGURATION("Queue"), S3_XML_RULES_END };
-static const struct s3_xml_rule function_fields[] = { CONFIGURATION("CloudFunction"), S3_XML_RULES_END };
+static const struct s3_xml_rule function_fields[] = { CONFIGURATION("CloudFunction"),
+                                                      S3_XML_REFUSED("InvocationRole", "a target has its own credentials."),
+                                                      S3_XML_RULES_END };
 static const struct s3_xml_rule root_fields[] = {
     { .name = "TopicConfiguration", .max = S3_XML_MANY, .children = topic_fields },
     { .name = "QueueConfiguration", .max = S3_XML_MANY, .children = queue_fields },

@@ -14,12 +14,13 @@
 #define STATUS { .name = "Status", .min = 1, .max = 1, .kind = S3_XML_ENUM, .values = "Enabled|Disabled" }
 #define GROUP(name_, rules) { .name = (name_), .max = 1, .kind = S3_XML_GROUP, .children = (rules) }
 #define PREFIX { .name = "Prefix", .max = 1, .kind = S3_XML_TEXT }
+#define NOT S3_XML_REFUSED("Not", "name the prefixes or tags that are to be replicated.")
 
 static const struct s3_xml_rule status_rules[] = { STATUS, S3_XML_RULES_END };
 static const struct s3_xml_rule and_rules[] = {
-    PREFIX, { .name = "Tag", .max = S3_OBJECT_TAGS_MAX, .kind = S3_XML_GROUP, .children = s3_tag_fields }, S3_XML_RULES_END
+    PREFIX, { .name = "Tag", .max = S3_OBJECT_TAGS_MAX, .kind = S3_XML_GROUP, .children = s3_tag_fields }, NOT, S3_XML_RULES_END
 };
-static const struct s3_xml_rule filter_rules[] = { PREFIX, GROUP("Tag", s3_tag_fields), GROUP("And", and_rules), S3_XML_RULES_END };
+static const struct s3_xml_rule filter_rules[] = { PREFIX, GROUP("Tag", s3_tag_fields), GROUP("And", and_rules), NOT, S3_XML_RULES_END };
 static const struct s3_xml_rule source_rules[] = {
     GROUP("SseKmsEncryptedObjects", status_rules), GROUP("ReplicaModifications", status_rules), S3_XML_RULES_END
 };
@@ -28,9 +29,10 @@ static const struct s3_xml_rule owner_rules[] = {
 };
 static const struct s3_xml_rule time_rules[] = { STATUS, { .name = "Time", .max = 1, .kind = S3_XML_ANY }, S3_XML_RULES_END };
 static const struct s3_xml_rule metrics_rules[] = { STATUS, { .name = "EventThreshold", .max = 1, .kind = S3_XML_ANY }, S3_XML_RULES_END };
-static const struct s3_xml_rule encryption_rules[] = {
-    { .name = "ReplicaKmsKeyID", .max = 1, .kind = S3_XML_TOKEN }, S3_XML_RULES_END
-};
+static const struct s3_xml_rule encryption_rules[] = { { .name = "ReplicaKmsKeyID", .max = 1, .kind = S3_XML_TOKEN },
+                                                       S3_XML_REFUSED("UseSourceMultiRegionKey",
+                                                                      "name the destination's key in ReplicaKmsKeyID."),
+                                                       S3_XML_RULES_END };
 static const struct s3_xml_rule destination_rules[] = {
     { .name = "Bucket", .min = 1, .max = 1, .kind = S3_XML_TOKEN, .low = 1 },
     { .name = "Account", .max = 1, .kind = S3_XML_TOKEN },

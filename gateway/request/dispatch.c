@@ -139,6 +139,11 @@ static const struct handler handlers[] = {
     { S3_OPERATION_GET_OBJECT_RETENTION, object_retention, true, false },
     { S3_OPERATION_PUT_OBJECT_LEGAL_HOLD, object_legal_hold_put, true, true },
     { S3_OPERATION_GET_OBJECT_LEGAL_HOLD, object_legal_hold, true, false },
+    { S3_OPERATION_LIST_OBJECT_ANNOTATIONS, annotations_list, true, false },
+    { S3_OPERATION_GET_OBJECT_ANNOTATION, annotation_get, true, false },
+    { S3_OPERATION_GET_BUCKET_METADATA_CONFIGURATION, metadata_tables_get, true, false },
+    { S3_OPERATION_GET_BUCKET_METADATA_TABLE, metadata_tables_get, true, false },
+    { S3_OPERATION_LIST_DIRECTORY_BUCKETS, directory_buckets_list, false, false },
 };
 
 /* NULL: no handler, 501. */

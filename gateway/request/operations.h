@@ -31,6 +31,7 @@ request_step object_get_attributes; /* object_get_attributes.c */
 request_step part_get;           /* part_get.c */
 request_step object_delete;      /* object_delete.c */
 request_step objects_delete;     /* objects_delete.c */
+request_step annotations_list, annotation_get, metadata_tables_get, directory_buckets_list; /* absent_features.c */
 request_step object_tagging;     /* object_tagging.c */
 request_step object_tagging_put;
 request_step object_tagging_delete;

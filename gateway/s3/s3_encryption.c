@@ -160,7 +160,7 @@ enum s3_error s3_encryption_read(const struct s3_request *request, bool is_sourc
 /* ---- a bucket's configuration ---- */
 
 static const struct s3_xml_rule default_rules[] = {
-    { .name = "SSEAlgorithm", .min = 1, .max = 1, .kind = S3_XML_ENUM, .values = "AES256|aws:kms|aws:kms:dsse" },
+    { .name = "SSEAlgorithm", .min = 1, .max = 1, .kind = S3_XML_ENUM, .values = "AES256|aws:kms|aws:kms:dsse|aws:fsx|aws:backup" },
     { .name = "KMSMasterKeyID", .max = 1, .kind = S3_XML_TOKEN },
     S3_XML_RULES_END
 };
@@ -200,6 +200,11 @@ static struct s3_bucket_encryption bucket_encryption_of(const struct s3_xml_node
 static enum s3_error document_check(struct arena *arena, struct s3_xml_node *root, struct s3_error_info *err)
 {
     (void)arena;
+    const struct slice algorithm =
+        s3_xml_child_text(s3_xml_child(s3_xml_child(root, "Rule"), "ApplyServerSideEncryptionByDefault"), "SSEAlgorithm");
+    if (mode_of(algorithm) == SSE_NONE && algorithm.len > 0) {
+        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, "This SSEAlgorithm is not supported: use AES256, aws:kms or aws:kms:dsse.");
+    }
     const struct s3_bucket_encryption said = bucket_encryption_of(root);
     if (said.key_id.len > 0 && !sse_has_kms(said.mode)) {
         return s3_fail_argument(err, "KMSMasterKeyID can be used only with the algorithms aws:kms and aws:kms:dsse", "KMSMasterKeyID",

@@ -6,6 +6,7 @@
 #ifndef GATEWAY_S3_ERROR_CODES_H
 #define GATEWAY_S3_ERROR_CODES_H
 
+/* clang-format off */
 #define S3_ERROR_MAP(X) \
     X(ACCESS_CONTROL_LIST_NOT_SUPPORTED, "AccessControlListNotSupported", 400, "The bucket does not allow ACLs") \
     X(INVALID_BUCKET_ACL_WITH_OBJECT_OWNERSHIP, "InvalidBucketAclWithObjectOwnership", 400, "Bucket cannot have ACLs set with ObjectOwnership's BucketOwnerEnforced setting") \
@@ -134,6 +135,7 @@
     X(OBJECT_LOCK_CONFIGURATION_NOT_FOUND, "ObjectLockConfigurationNotFoundError", 404, "Object Lock configuration does not exist for this bucket") \
     X(OWNERSHIP_CONTROLS_NOT_FOUND, "OwnershipControlsNotFoundError", 404, "The bucket ownership controls were not found") \
     X(REPLICATION_CONFIGURATION_NOT_FOUND, "ReplicationConfigurationNotFoundError", 404, "The replication configuration was not found") \
+    X(METADATA_CONFIGURATION_NOT_FOUND, "MetadataConfigurationNotFound", 404, "The bucket has no metadata configuration.") \
     X(NO_SUCH_CONFIGURATION, "NoSuchConfiguration", 404, "The specified configuration does not exist.") \
     X(NO_SUCH_PUBLIC_ACCESS_BLOCK_CONFIGURATION, "NoSuchPublicAccessBlockConfiguration", 404, "The public access block configuration was not found") \
     X(NO_SUCH_RESOURCE, "NoSuchResource", 404, "The specified resource does not exist.") \
@@ -155,5 +157,6 @@
     X(INSUFFICIENT_STORAGE, "InsufficientStorage", 507, "There is not enough free space on the disks to store the object.") \
     X(SLOW_DOWN, "SlowDown", 503, "Please reduce your request rate.") \
     X(SIGNATURE_DOES_NOT_MATCH, "SignatureDoesNotMatch", 403, "The request signature we calculated does not match the signature you provided. Check your key and signing method.")
+/* clang-format on */
 
 #endif

@@ -35,6 +35,7 @@ enum s3_resource {
     S3_RESOURCE_TAGGED,   /* /v20180820/tags/ARN, likewise: the bucket of the ARN */
 };
 
+/* clang-format off */
 #define S3_OPERATION_MAP(X) \
     X(LIST_BUCKETS, "ListBuckets", "GET", SERVICE, "", "", "", 1, true, "s3:ListAllMyBuckets") \
     X(CREATE_BUCKET, "CreateBucket", "PUT", BUCKET, "", "", "", 1, true, "s3:CreateBucket") \
@@ -138,20 +139,20 @@ enum s3_resource {
     X(RENAME_OBJECT, "RenameObject", "PUT", OBJECT, "renameObject", "", "", 5, true, "s3:PutObject") \
     X(APPEND_OBJECT, "AppendObject", "PUT", OBJECT, "", "", "x-amz-write-offset-bytes", 5, false, "s3:PutObject") \
     X(PUT_OBJECT_ANNOTATION, "PutObjectAnnotation", "PUT", OBJECT, "annotation", "annotationName", "", 5, false, "s3:PutObjectAnnotation") \
-    X(GET_OBJECT_ANNOTATION, "GetObjectAnnotation", "GET", OBJECT, "annotation", "annotationName", "", 5, false, "s3:GetObjectAnnotation") \
-    X(LIST_OBJECT_ANNOTATIONS, "ListObjectAnnotations", "GET", OBJECT, "annotation", "", "", 5, false, "s3:ListObjectAnnotations") \
+    X(GET_OBJECT_ANNOTATION, "GetObjectAnnotation", "GET", OBJECT, "annotation", "annotationName", "", 5, true, "s3:GetObjectAnnotation") \
+    X(LIST_OBJECT_ANNOTATIONS, "ListObjectAnnotations", "GET", OBJECT, "annotation", "", "", 5, true, "s3:ListObjectAnnotations") \
     X(DELETE_OBJECT_ANNOTATION, "DeleteObjectAnnotation", "DELETE", OBJECT, "annotation", "annotationName", "", 5, false, "s3:DeleteObjectAnnotation") \
     X(UPDATE_OBJECT_ENCRYPTION, "UpdateObjectEncryption", "PUT", OBJECT, "encryption", "", "", 5, true, "s3:UpdateObjectEncryption") \
     X(PUT_BUCKET_ABAC, "PutBucketAbac", "PUT", BUCKET, "abac", "", "", 5, true, "s3:PutBucketAbac") \
     X(GET_BUCKET_ABAC, "GetBucketAbac", "GET", BUCKET, "abac", "", "", 5, true, "s3:GetBucketAbac") \
     X(CREATE_BUCKET_METADATA_CONFIGURATION, "CreateBucketMetadataConfiguration", "POST", BUCKET, "metadataConfiguration", "", "", 5, false, "s3:CreateBucketMetadataTableConfiguration") \
-    X(GET_BUCKET_METADATA_CONFIGURATION, "GetBucketMetadataConfiguration", "GET", BUCKET, "metadataConfiguration", "", "", 5, false, "s3:GetBucketMetadataTableConfiguration") \
+    X(GET_BUCKET_METADATA_CONFIGURATION, "GetBucketMetadataConfiguration", "GET", BUCKET, "metadataConfiguration", "", "", 5, true, "s3:GetBucketMetadataTableConfiguration") \
     X(DELETE_BUCKET_METADATA_CONFIGURATION, "DeleteBucketMetadataConfiguration", "DELETE", BUCKET, "metadataConfiguration", "", "", 5, false, "s3:DeleteBucketMetadataTableConfiguration") \
     X(UPDATE_BUCKET_METADATA_INVENTORY_TABLE, "UpdateBucketMetadataInventoryTableConfiguration", "PUT", BUCKET, "metadataInventoryTable", "", "", 5, false, "s3:UpdateBucketMetadataInventoryTableConfiguration") \
     X(UPDATE_BUCKET_METADATA_JOURNAL_TABLE, "UpdateBucketMetadataJournalTableConfiguration", "PUT", BUCKET, "metadataJournalTable", "", "", 5, false, "s3:UpdateBucketMetadataJournalTableConfiguration") \
     X(UPDATE_BUCKET_METADATA_ANNOTATION_TABLE, "UpdateBucketMetadataAnnotationTableConfiguration", "PUT", BUCKET, "metadataAnnotationTable", "", "", 5, false, "s3:UpdateBucketMetadataAnnotationTableConfiguration") \
     X(CREATE_BUCKET_METADATA_TABLE, "CreateBucketMetadataTableConfiguration", "POST", BUCKET, "metadataTable", "", "", 5, false, "s3:CreateBucketMetadataTableConfiguration") \
-    X(GET_BUCKET_METADATA_TABLE, "GetBucketMetadataTableConfiguration", "GET", BUCKET, "metadataTable", "", "", 5, false, "s3:GetBucketMetadataTableConfiguration") \
+    X(GET_BUCKET_METADATA_TABLE, "GetBucketMetadataTableConfiguration", "GET", BUCKET, "metadataTable", "", "", 5, true, "s3:GetBucketMetadataTableConfiguration") \
     X(DELETE_BUCKET_METADATA_TABLE, "DeleteBucketMetadataTableConfiguration", "DELETE", BUCKET, "metadataTable", "", "", 5, false, "s3:DeleteBucketMetadataTableConfiguration") \
     X(PUT_BUCKET_DEFAULT_STORAGE_CLASS, "PutBucketDefaultStorageClass", "PUT", BUCKET, "default-storage-class", "", "", 5, true, "s3:PutBucketDefaultStorageClass") \
     X(GET_BUCKET_DEFAULT_STORAGE_CLASS, "GetBucketDefaultStorageClass", "GET", BUCKET, "default-storage-class", "", "", 5, true, "s3:GetBucketDefaultStorageClass") \
@@ -161,10 +162,11 @@ enum s3_resource {
     X(DELETE_BUCKET_CHANGES_READER, "DeleteBucketChangesReader", "DELETE", BUCKET, "changes", "reader", "", 4, true, "s3:ReadBucketChanges") \
     X(REPLICATE_ATTRIBUTES, "ReplicateAttributes", "PUT", OBJECT, "replica", "", "", 4, true, "s3:ReplicateObject") \
     X(GET_BUCKET_ARCHIVE, "GetBucketArchive", "GET", BUCKET, "cairn-archive", "", "", 5, true, "s3:ListBucket") \
-    X(LIST_DIRECTORY_BUCKETS, "ListDirectoryBuckets", "GET", SERVICE, "max-directory-buckets", "", "", 9, false, "s3express:ListAllMyDirectoryBuckets") \
+    X(LIST_DIRECTORY_BUCKETS, "ListDirectoryBuckets", "GET", SERVICE, "max-directory-buckets", "", "", 9, true, "s3:ListAllMyBuckets") \
     X(CREATE_SESSION, "CreateSession", "GET", BUCKET, "session", "", "", 9, false, "s3express:CreateSession") \
     X(GET_OBJECT_TORRENT, "GetObjectTorrent", "GET", OBJECT, "torrent", "", "", 9, false, "s3:GetObjectTorrent") \
     X(WRITE_GET_OBJECT_RESPONSE, "WriteGetObjectResponse", "POST", RESPONSE, "", "", "", 9, false, "s3-object-lambda:WriteGetObjectResponse")
+/* clang-format on */
 
 enum s3_operation {
     S3_OPERATION_NONE,

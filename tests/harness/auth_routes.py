@@ -18,7 +18,7 @@ TABLE = os.path.join(ROOT, "gateway", "s3", "s3_operations.h")
 ROW = re.compile(r'X\((\w+), "(\w+)", "(\w+)", (\w+), "([^"]*)", "([^"]*)", "([^"]*)", (\d), (true|false), "[^"]*"\)')
 NOWHERE = "auth-nowhere"
 VALUES = {"list-type": "2", "partNumber": "1", "uploadId": "0" * 32, "select-type": "2", "id": "a", "annotationName": "a",
-          "reader": "a"}
+          "reader": "a", "max-directory-buckets": "1"}
 SIGNED_BY_V2 = set("""accelerate acl analytics cors defaultObjectAcl delete inventory lifecycle location logging metrics notification
     object-lock partNumber policy replication requestPayment response-cache-control response-content-disposition response-content-encoding
     response-content-language response-content-type response-expires restore select select-type storageClass tagging torrent uploadId
@@ -46,7 +46,7 @@ NO_BUCKET = """
     PutBucketLifecycleConfiguration GetBucketLifecycleConfiguration DeleteBucketLifecycle
     PutBucketNotificationConfiguration GetBucketNotificationConfiguration PutBucketLogging GetBucketLogging
     PutBucketReplication GetBucketReplication DeleteBucketReplication PutBucketAbac GetBucketAbac
-    PutBucketDefaultStorageClass GetBucketDefaultStorageClass ListDirectoryBuckets
+    PutBucketDefaultStorageClass GetBucketDefaultStorageClass
     PutBucketInventoryConfiguration GetBucketInventoryConfiguration DeleteBucketInventoryConfiguration ListBucketInventoryConfigurations
     PutBucketAnalyticsConfiguration GetBucketAnalyticsConfiguration DeleteBucketAnalyticsConfiguration ListBucketAnalyticsConfigurations
     PutBucketMetricsConfiguration GetBucketMetricsConfiguration DeleteBucketMetricsConfiguration ListBucketMetricsConfigurations
@@ -57,6 +57,7 @@ NO_BUCKET = """
     UpdateBucketMetadataAnnotationTableConfiguration
     CreateBucketMetadataTableConfiguration GetBucketMetadataTableConfiguration DeleteBucketMetadataTableConfiguration"""
 ROUTES = {**{name: (404, "NoSuchBucket") for name in NO_BUCKET.split()}, "ListBuckets": (200, ""), "CreateBucket": (200, ""),
+          "ListDirectoryBuckets": (200, ""),
           "WriteGetObjectResponse": (501, "NotImplemented"), "PutAccountPublicAccessBlock": (400, "MissingRequestBodyError"),
           "GetAccountPublicAccessBlock": (404, "NoSuchPublicAccessBlockConfiguration"), "DeleteAccountPublicAccessBlock": (204, "")}
 

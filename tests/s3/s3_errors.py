@@ -103,10 +103,11 @@ for operation, method, path, query in (("GetObjectTorrent", "GET", "object", "to
         equal(refusal.value("Message"), f"{operation} is not supported.", "Message")
 
 
-@case("ListDirectoryBuckets", "is 501 NotImplemented, never the operation that a request without its parameter is", "Choice",
-      differs="not offered")
+@case("ListDirectoryBuckets", "is an empty list, never the operation that a request without its parameter is", "Choice",
+      differs="there are no directory buckets")
 def not_mistaken(world):
-    answered(world.raw.request("GET", "/", "max-directory-buckets=1"), 501, "NotImplemented")
+    world.bucket()
+    equal(answered(world.raw.request("GET", "/", "max-directory-buckets=1"), 200).values("Name"), [], "buckets")
 
 
 # ---- what would narrow an operation that does not know it ----

@@ -28,6 +28,7 @@ SINGLE = """
     CreateMultipartUpload UploadPart UploadPartCopy CompleteMultipartUpload AbortMultipartUpload ListParts ListMultipartUploads GetPart
     GetObjectAttributes RestoreObject UpdateObjectEncryption ReplicateAttributes ListTagsForResource TagResource UntagResource
     GetBucketPolicyStatus ListenBucketNotification ReadBucketChanges DeleteBucketChangesReader
+    GetObjectAnnotation ListObjectAnnotations ListDirectoryBuckets
     ListProviders SignIn SignInWithLdap StartOpenId SignInWithOpenId RenewSession GetSession SignOut CheckAccess ListPlaces
     GetArchiveOutcome CreateShareLink GetAccountUsage ListBucketGrants ListShareLinks RevokeShareLink ListOwnKeys CreateOwnKey UpdateOwnKey
     DeleteOwnKey ChangePassword CheckQuota

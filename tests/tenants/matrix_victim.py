@@ -12,7 +12,7 @@ from tests.tenants.tenant_world import account_of, allow, file_of, link, member,
 
 SECRET = "s3cr3t"
 # They do not act on the bucket, or have no authorization (CORS preflights). Forms have their own case.
-NOT_OF_THE_BUCKET = {"ListBuckets", "Preflight", "PostObject"}
+NOT_OF_THE_BUCKET = {"ListBuckets", "ListDirectoryBuckets", "Preflight", "PostObject"}
 VERSIONS = {"iam": "2010-05-08", "sts": "2011-06-15"}
 # What changes without anybody's request, or through a refused one.
 VOLATILE = re.compile(r'<(RequestId|RoleLastUsed|AccessKeyLastUsed)>.*?</\1>|"(last_used\w*|lag_seconds)": ?[^,}]*', re.S)

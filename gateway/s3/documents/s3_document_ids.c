@@ -150,10 +150,13 @@ static const struct s3_xml_rule inventory_filter[] = {
     { .name = "Prefix", .min = 1, .max = 1, .kind = S3_XML_TEXT, .high = 1024 }, S3_XML_RULES_END
 };
 static const struct s3_xml_rule inventory_fields[] = {
-    { .name = "Field", .max = S3_XML_MANY, .kind = S3_XML_ENUM,
+    { .name = "Field",
+      .max = S3_XML_MANY,
+      .kind = S3_XML_ENUM,
       .values = "Size|LastModifiedDate|StorageClass|ETag|IsMultipartUploaded|ReplicationStatus|EncryptionStatus|"
                 "ObjectLockRetainUntilDate|ObjectLockMode|ObjectLockLegalHoldStatus|IntelligentTieringAccessTier|"
-                "BucketKeyStatus|ChecksumAlgorithm|ObjectAccessControlList|ObjectOwner|LifecycleExpirationDate" },
+                "BucketKeyStatus|ChecksumAlgorithm|ObjectAccessControlList|ObjectOwner|LifecycleExpirationDate|"
+                "ObjectLockEventHoldStatus|ObjectLockEventHoldDuration|IntelligentTieringReferenceDate" },
     S3_XML_RULES_END
 };
 static const struct s3_xml_rule inventory_schedule[] = {

@@ -75,7 +75,7 @@ enum s3_error s3_inventory_of(struct arena *arena, const struct s3_xml_node *roo
     }
     if (!columns_read(root, &ret->columns)) {
         return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED,
-                       "The field IntelligentTieringAccessTier is not supported: objects have no access tiers.");
+                       "The fields for Intelligent-Tiering and for event holds are not supported: leave them out.");
     }
     if (!s3_bucket_name_valid(ret->bucket)) {
         return s3_fail(err, S3_ERROR_INVALID_S3_DESTINATION_BUCKET,

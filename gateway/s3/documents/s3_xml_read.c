@@ -178,6 +178,8 @@ enum s3_error s3_xml_read_create_bucket(struct arena *arena, struct slice body, 
 static const struct s3_xml_rule versioning_rules[] = {
     { .name = "Status", .max = 1, .kind = S3_XML_ENUM, .values = "Enabled|Suspended" },
     { .name = "MfaDelete", .max = 1, .kind = S3_XML_ENUM, .values = "Enabled|Disabled" },
+    S3_XML_REFUSED("ExcludedPrefixes", "expire such versions with 'mc ilm rule add --prefix PREFIX --noncurrent-expire-days 1'."),
+    S3_XML_REFUSED("ExcludeFolders", "enable versioning for the whole bucket."),
     S3_XML_RULES_END
 };
 static const struct s3_xml_rule versioning_rule = { .name = "VersioningConfiguration", .children = versioning_rules };

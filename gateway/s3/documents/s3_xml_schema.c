@@ -123,6 +123,7 @@ static enum s3_error check_value(struct s3_xml_node *node, const struct s3_xml_r
     case S3_XML_GROUP:
     case S3_XML_TEXT:
     case S3_XML_ANY:
+    case S3_XML_UNSUPPORTED:
         break;
     }
     UNREACHABLE();
@@ -162,6 +163,9 @@ enum s3_error s3_xml_check(struct s3_xml_node *node, const struct s3_xml_rule *r
     bool is_group = rule->kind == S3_XML_GROUP || rule->kind == S3_XML_ANY;
     if (strcmp(node->name, rule->name) != 0) {
         return s3_fail_xml(err, "<%s> was expected, not <%.64s>", rule->name, node->name);
+    }
+    if (rule->kind == S3_XML_UNSUPPORTED) {
+        return s3_fail(err, S3_ERROR_NOT_IMPLEMENTED, rule->message);
     }
     if (is_group && !s3_xml_blank(node->text)) {
         return s3_fail_xml(err, "<%s> must hold elements, not the text '%.*s'", rule->name, S3_SHOWN(node->text));

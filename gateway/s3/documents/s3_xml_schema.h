@@ -23,7 +23,8 @@ enum s3_xml_kind {
     S3_XML_ENUM,    /* one of `values` */
     S3_XML_INTEGER, /* low..high; a negative one is below every bound */
     S3_XML_BOOLEAN,
-    S3_XML_DATE,    /* ISO 8601, with or without a time */
+    S3_XML_DATE,        /* ISO 8601, with or without a time */
+    S3_XML_UNSUPPORTED, /* valid elsewhere: NotImplemented, with the row's message */
 };
 
 struct s3_xml_rule {
@@ -36,6 +37,10 @@ struct s3_xml_rule {
     enum s3_error code;                 /* of a value outside its bounds; NONE: MalformedXML */
     const char *message;                /* beside that code; NULL: its own */
 };
+#define S3_XML_REFUSED(element, advice)                                                                                                    \
+    {                                                                                                                                      \
+        .name = (element), .max = S3_XML_MANY, .kind = S3_XML_UNSUPPORTED, .message = "<" element "> is not supported: " advice            \
+    }
 #define S3_XML_RULES_END { .name = NULL }
 
 /* Reads a document and checks it against its root. Codes: s3_xml_tree_read() and those of the rows. */

@@ -310,7 +310,9 @@ static void no_parameter_widens_a_url(void **state)
         }
         for (enum s3_operation other = 1; other < S3_OPERATION_COUNT; other++) {
             const char *name = s3_operation_row(other)->query;
-            if (name[0] != '\0' && strcmp(name, "list-type") != 0 && s3_operation_implemented(other)) {
+            const bool is_refused_later =
+                other == S3_OPERATION_LIST_DIRECTORY_BUCKETS && strcmp(s3_operation_row(operation)->method, "GET") != 0;
+            if (name[0] != '\0' && strcmp(name, "list-type") != 0 && !is_refused_later && s3_operation_implemented(other)) {
                 expect_no_effect(operation, true, name);
             }
         }
