@@ -26,6 +26,7 @@
 #define LEVEL_REMOVALS    13u /* removals are remembered after a restore, so that a salvage does not undo them */
 #define LEVEL_SITES       13u /* what sites record for a restore and for a rejoin */
 #define LEVEL_REWRITES    13u /* rewrites that weaken data are refused, partly used extents are counted, and so is a job's last page */
+#define LEVEL_MINIO_TOOLS 13u /* adapted policies keep their written text; the settings of MinIO's static key and allowed origins */
 
 unsigned level_ours(void);
 

@@ -123,6 +123,17 @@ enum errc master_key_file_read(const char *path, struct master_key *ret, struct 
     return rc;
 }
 
+char *master_key_file_name(const char *path)
+{
+    char text[KEY_TEXT_BYTES_MAX] = "";
+    size_t len = 0;
+    struct error e = ERROR_INIT;
+    const char *colon = key_text_read(path, text, &len, &e) == ERRC_OK ? memchr(text, ':', len) : NULL;
+    char *name = colon != NULL && colon > text ? mem_strndup(text, (size_t)(colon - text)) : NULL;
+    mem_wipe(text, sizeof(text));
+    return name;
+}
+
 void recovery_proof(const struct credentials *credentials, char ret_text[MASTER_KEY_ID_TEXT_BYTES])
 {
     uint8_t proof[MASTER_KEY_ID_BYTES];

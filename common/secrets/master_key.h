@@ -34,6 +34,8 @@ void master_key_of_cluster(const struct credentials *credentials, struct master_
 
 /* NOT_FOUND: no such file. INVALID: it holds no key. */
 MUST_CHECK enum errc master_key_file_read(const char *path, struct master_key *ret, struct error *e);
+/* The NAME of a file that holds NAME:KEY, for mem_free(). NULL: it has none, or cannot be read. */
+char *master_key_file_name(const char *path);
 /* A recovery file is the credentials in clear. The proof shows that one has it, and tells nothing of it. */
 void recovery_proof(const struct credentials *credentials, char ret_text[MASTER_KEY_ID_TEXT_BYTES]);
 /* A file that holds a secret: durable, mode 0600, never over another one (EXISTS). */

@@ -55,6 +55,9 @@ struct s3_call;
 MUST_CHECK enum errc s3_client_run(const struct s3_client *client, struct s3_call *call, struct error *e);
 
 /* Any other request; the client's bucket and prefix are not looked at. */
+/* Cairn's usual user agent gets a bucket policy as it is evaluated. A command that edits or compares the written text sends this one. */
+#define POLICY_WRITTEN_AGENT "cairn-policy-editor"
+
 struct s3_question {
     const char *method, *target;            /* path and query, percent-encoded */
     const char *body;                       /* NULL: none */

@@ -224,7 +224,7 @@ static enum s3_error chunked_size_line(struct auth_chunked *decoder, struct slic
         chunk_hasher_begin(decoder->hasher, bytes);
     }
     decoder->chunk_number++;
-    decoder->after_small = bytes < AUTH_CHUNK_BYTES_MIN;
+    decoder->after_small = !decoder->takes_small_chunks && bytes < AUTH_CHUNK_BYTES_MIN;
     decoder->small_bytes = bytes;
     decoder->seen_bytes += bytes;
     decoder->chunk_left = bytes;

@@ -51,6 +51,7 @@ struct auth_chunked {
     enum auth_payload mode;
     bool is_signed;
     bool has_trailer;
+    bool takes_small_chunks;     /* as MinIO does; the caller sets it before the first push */
     bool after_small;            /* the previous chunk was under the minimum: only the end may follow */
     uint64_t decoded_bytes;      /* announced */
     uint64_t seen_bytes;         /* sum of complete size lines */

@@ -235,13 +235,23 @@ static bool document_clears(const struct document_row *row, const struct s3_xml_
            (row->kind == META_DOC_DEFAULT_CLASS && slice_equal_str(s3_xml_child_text(root, "DefaultStorageClass"), "STANDARD"));
 }
 
+static enum s3_error document_read(struct request *r, const struct document_row *row, struct s3_xml_node **ret_root)
+{
+    if (s3_xml_tree_read(&r->scratch, r->body.document, row->bytes_max, ret_root, &r->err) != S3_ERROR_NONE) {
+        return r->err.code;
+    }
+    if (row->kind == META_DOC_LIFECYCLE && request_config(r)->is_minio_exact && !s3_lifecycle_filters_add(&r->scratch, *ret_root)) {
+        return s3_fail(&r->err, S3_ERROR_MAX_MESSAGE_LENGTH_EXCEEDED, NULL);
+    }
+    return s3_document_check_new(&r->scratch, *ret_root, row->document, &r->err);
+}
+
 /* To r->out, and its tree to r->state; nothing where the document takes the stored one away. */
 static enum s3_error document_write(struct request *r, const struct document_row *row, struct slice id)
 {
     struct s3_xml_node *root;
     struct slice header;
-    if (header_read(r, row, &header) != S3_ERROR_NONE ||
-        s3_document_read_new(&r->scratch, r->body.document, row->bytes_max, row->document, &root, &r->err) != S3_ERROR_NONE) {
+    if (header_read(r, row, &header) != S3_ERROR_NONE || document_read(r, row, &root) != S3_ERROR_NONE) {
         return r->err.code;
     }
     if (id.len > 0 && !slice_equal(id, s3_xml_child_text(root, "Id"))) {

@@ -10,9 +10,11 @@
  */
 #include "common/io/log.h"
 #include "gateway/access/policy/minio_policy.h"
+#include "gateway/access/policy/policy_written.h"
 #include "gateway/request/operations.h"
 
 #include "common/base/assert.h"
+#include "common/base/level.h"
 #include "common/base/revision.h"
 #include "gateway/access/name_pin.h"
 #include "gateway/access/policy/policy.h"
@@ -55,6 +57,8 @@ static void change_propose(struct request *r, struct slice text)
 
 struct put_state {
     struct slice former; /* the stored text that a conditional request edits */
+    struct slice given;  /* what was sent, if r->body.document is now its adapted form */
+    unsigned level;      /* of the cluster, with `given` */
     struct slice text;   /* what is to be stored */
 };
 
@@ -103,19 +107,21 @@ static enum errc dead_grants_keep(struct request *r, const struct policy *policy
     return rc;
 }
 
-/* Parsing has looked up everybody whom the policy names. NULL: the edit would revive a grant. */
+/* Parsing has looked up everybody whom the policy names. NULL: the edit would revive a grant, or the text is too long. */
 static char *stored_text_make(struct request *r, const struct policy *policy, struct error *error)
 {
-    struct enc pins = ENC_INIT;
-    if (dead_grants_keep(r, policy, &pins, error) != ERRC_OK) {
-        enc_free(&pins);
-        return NULL;
+    const struct put_state *state = r->state;
+    struct enc stored = ENC_INIT, pins = ENC_INIT;
+    char *text = NULL;
+    enc_raw(&stored, r->body.document.data, r->body.document.len);
+    if (dead_grants_keep(r, policy, &pins, error) == ERRC_OK &&
+        (state->given.len == 0 || minio_policy_keep_written(&stored, state->given, state->level, error) == ERRC_OK)) {
+        policy_pins_write(policy, holder_find, r, &pins);
+        enc_raw(&stored, pins.data, pins.len);
+        enc_format(&stored, POLICY_STRICT_MARK);
+        text = memcpy(request_zalloc(r, stored.len + 1), stored.data, stored.len);
     }
-    policy_pins_write(policy, holder_find, r, &pins);
-    enc_format(&pins, POLICY_STRICT_MARK);
-    char *text = request_zalloc(r, r->body.document.len + pins.len + 1);
-    memcpy(text, r->body.document.data, r->body.document.len);
-    memcpy(text + r->body.document.len, pins.data, pins.len);
+    enc_free(&stored);
     enc_free(&pins);
     return text;
 }
@@ -133,6 +139,7 @@ static void put_read(struct request *r)
                                   .principal_exists = principal_exists,
                                   .data = r,
                                   .is_new = true,
+                                  .is_adapted = ((struct put_state *)r->state)->given.len > 0,
                                   .author = r->auth.principal };
     struct policy *policy = NULL;
     struct error error = ERROR_INIT;
@@ -202,12 +209,21 @@ static void former_asked(struct request *r)
 static void former_ask(struct request *r)
 {
     const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = r->bucket.id, .from = META_DOC_BIT(META_DOC_POLICY) };
-    r->state = request_zalloc(r, sizeof(struct put_state));
     if (request_revision_expected(r).len == 0) {
         put_read(r);
         return;
     }
     (void)request_query(r, &query, former_asked); /* found again as r->calls */
+}
+
+static void level_asked(struct request *r)
+{
+    if (request_call_failed(r, r->calls)) {
+        return;
+    }
+    struct dec value = dec_of(r->calls->op.setting.value);
+    ((struct put_state *)r->state)->level = r->calls->op.setting.outcome == META_OK ? dec_uint32(&value) : LEVEL_FIRST;
+    former_ask(r);
 }
 
 #define LOGGED_NOTES_MAX 10
@@ -217,9 +233,12 @@ static void put_arrived(struct request *r)
     struct enc adapted = ENC_INIT;
     struct error error = ERROR_INIT;
     json_auto_t *notes = json_array();
+    struct put_state *state = request_zalloc(r, sizeof(*state));
+    r->state = state;
     /* A longer text is refused by the parser, and must not be read into memory as JSON first. */
     if (r->access.documents->has_minio_rules && r->body.document.len <= POLICY_TEXT_BYTES_MAX &&
         minio_policy_adapt(r->body.document, MINIO_POLICY_SENT, &adapted, notes, &error) == ERRC_OK) {
+        state->given = r->body.document;
         r->body.document = slice_of(memcpy(request_zalloc(r, adapted.len), adapted.data, adapted.len), adapted.len);
     }
     enc_free(&adapted);
@@ -231,7 +250,11 @@ static void put_arrived(struct request *r)
         LOG_WARN(log_event("policy_adapted"), log_slice("name", r->s3.bucket),
                  log_text("note", json_string_value(json_array_get(notes, i))));
     }
-    former_ask(r);
+    if (state->given.len > 0) {
+        request_level_ask(r, level_asked);
+    } else {
+        former_ask(r);
+    }
 }
 
 /* No Content-MD5 or checksum is asked for: minio-go and mc send none (S3-SURFACE 1.8). What is sent is checked. */
@@ -277,6 +300,16 @@ static void status_answer(struct request *r, struct slice text)
     request_reply_xml(r, 200);
 }
 
+/*
+ * The written text has the policy's meaning only where it would be adapted again. Another Cairn that migrates the bucket stores what it
+ * reads without adapting it, and would lose a part of a Deny.
+ */
+static bool reads_written(const struct request *r)
+{
+    return (r->bucket.documents & META_DOC_BIT(META_DOC_MINIO_ACCESS)) != 0 &&
+           !slice_starts(http_header_find(r->http, "User-Agent"), slice_str("cairn/"));
+}
+
 static void get_asked(struct request *r)
 {
     const struct request_call *call = r->calls;
@@ -296,7 +329,10 @@ static void get_asked(struct request *r)
         if (policy_mark_take(&text)) {
             (void)name_pins_take(&text);
         }
-        enc_raw(&r->out, text.data, text.len);
+        if (!reads_written(r) || !policy_written_read(text, &r->out)) {
+            text = policy_written_strip(text);
+            enc_raw(&r->out, text.data, text.len);
+        }
         request_reply_json(r, 200);
     }
 }

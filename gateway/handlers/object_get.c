@@ -497,7 +497,8 @@ static enum s3_error get_read_head(struct request *r, struct get_state *state)
         s3_overrides_read(&r->s3, &state->overrides, &r->err) != S3_ERROR_NONE) {
         return r->err.code;
     }
-    if (r->auth.principal->kind == PRINCIPAL_ANONYMOUS && has_overrides(&state->overrides)) {
+    const bool is_lenient = request_config(r)->is_minio_exact && r->site == NULL;
+    if (r->auth.principal->kind == PRINCIPAL_ANONYMOUS && !is_lenient && has_overrides(&state->overrides)) {
         return s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "Request specific response headers cannot be used for anonymous GET requests.");
     }
     if (!s3_value_get(&r->s3, "range", &state->range_text)) {

@@ -320,7 +320,11 @@ static enum errc master_key_path_take(struct server_options *options, const char
         return error_set(e, ERRC_INVALID, "%s: a gateway has no master key. Unset the variable, and give the voters --master-key-file",
                          name);
     }
-    return value_take(options, "master-key-file", name, path, e);
+    const enum errc rc = value_take(options, "master-key-file", name, path, e);
+    if (rc == ERRC_OK && options->master_key_file != NULL && strcmp(options->master_key_file, path) == 0) {
+        options->minio.static_key_file = options->master_key_file;
+    }
+    return rc;
 }
 
 static enum errc master_key_take(struct server_options *options, const char *name, const char *value, struct error *e)

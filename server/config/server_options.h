@@ -43,6 +43,7 @@ enum server_command {
 struct minio_options {
     const char *address, *console_address, *certs_dir; /* NULL: not given */
     const char *config_dir, *cors_origins;             /* likewise */
+    const char *static_key_file;                       /* likewise: where MINIO_KMS_SECRET_KEY is, also in a role process */
     bool is_minio_start;                               /* by the program's name, its options or the variables of the root keys */
     bool json;                                         /* the format of the log and the banner */
     bool refuses_root;                                 /* MINIO_API_ROOT_ACCESS=off */

@@ -22,6 +22,12 @@ __attribute__((constructor)) static void start_note(void)
     started_s = time(NULL);
 }
 
+uint64_t process_uptime_s(void)
+{
+    const time_t now_s = time(NULL);
+    return now_s > started_s ? (uint64_t)(now_s - started_s) : 0;
+}
+
 static void single(struct enc *out, const char *name, const char *type, const char *help, double value)
 {
     metric_text_family(out, name, type, help);

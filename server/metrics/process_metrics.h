@@ -9,5 +9,6 @@
 #include "common/base/codec.h"
 
 void process_metrics_write(struct enc *out);
+uint64_t process_uptime_s(void);
 
 #endif

@@ -11,11 +11,13 @@
 #include "server/minio/minio_sealed.h"
 #include "server/minio/minio_trace.h"
 #include "server/minio/minio_verbs.h"
+#include "server/minio/minio_wording.h"
 #include "server/server.h"
 
 #include <stdlib.h>
 
-#define ROOT "/minio/admin/v3/"
+#define ANY_ROOT        "/minio/admin/v"
+#define ROOT            ANY_ROOT "3/"
 #define KMS_ROOT        "/minio/kms/v1/"
 #define ARENA_BYTES (64u << 10)
 #define OWN_BACKLOG_MAX 4 /* verbs that wait, beyond which users do not add theirs: operators must get their turn */
@@ -29,7 +31,7 @@ struct minio_job {
 
 bool minio_admin_is(struct slice target)
 {
-    return slice_starts(target, slice_str(ROOT)) || slice_starts(target, slice_str(KMS_ROOT));
+    return slice_starts(target, slice_str(ANY_ROOT)) || slice_starts(target, slice_str(KMS_ROOT));
 }
 
 static struct slice call_name(struct slice path)
@@ -116,6 +118,9 @@ static void job_run_verb(struct minio_job *job, const struct minio_verb *verb)
     } else if (job->status == 200) {
         job->status = answer_write(job, verb, json, enc_slice(&asked.bytes), &job->answer);
     } else {
+        if (job->status == 404) {
+            minio_wording_not_found(request->method, asked.code, &asked.e);
+        }
         error_write(&job->answer, asked.code, asked.e.text);
     }
     job->task.needs_no_record = asked.is_recorded;
@@ -164,7 +169,7 @@ static unsigned job_run(struct admin_task *task)
         job_run_verb(job, verb);
     } else {
         job->status = 501;
-        error_write(&job->answer, "NotImplemented", minio_verb_missing(name));
+        error_write(&job->answer, "NotImplemented", minio_wording_unsupported(name));
     }
     mem_wipe(job->task.caller->secret, sizeof(job->task.caller->secret));
     return job->status;
@@ -216,10 +221,28 @@ static void on_call(struct server *server, struct admin_call *call, struct admin
     }
 }
 
+/* Newer clients ask for their own version first, and use this one only after a 426. It reveals nothing, so it needs no signature. */
+static void version_refuse(struct http_request *http)
+{
+    static const char text[] = "{\"Code\":\"XMinioAdminVersionMismatch\",\"Message\":\"Server expects client requests with 'admin' API "
+                               "version 'v3'\"}";
+    const struct http_header header = { slice_str("Content-Type"), slice_str("application/json") };
+    const struct http_response response = { .status = 426, .headers = &header, .header_count = 1 };
+    struct buffer *copy = buffer_new(sizeof(text) - 1);
+    copy->len = sizeof(text) - 1;
+    memcpy(copy->data, text, copy->len);
+    http_respond_whole(http, &response, (struct http_part){ buffer_slice(copy), copy });
+    buffer_unref(copy);
+}
+
 /* Who may see the status may hear that a call is not offered. */
 void minio_admin_request(struct server *server, struct http_request *http)
 {
     const struct slice path = admin_target_path(http->target);
+    if (!slice_starts(path, slice_str(ROOT)) && !slice_starts(path, slice_str(KMS_ROOT))) {
+        version_refuse(http);
+        return;
+    }
     const struct minio_verb *verb = minio_verb_find(http->method, call_name(path));
     struct admin_need need = { .action = is_trace(http->method, path) ? MAY_TRACE_READ : MAY_STATUS_READ };
     if (verb != NULL) {

@@ -19,7 +19,7 @@
 struct http_request;
 struct server;
 
-/* Is the target (path and query) of this API? */
+/* Is the target (path and query) of this API, in any version? */
 bool minio_admin_is(struct slice target);
 /* Answers the request, whatever it asks. */
 void minio_admin_request(struct server *server, struct http_request *http);

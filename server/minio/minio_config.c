@@ -7,7 +7,12 @@
 #define SUBSYSTEM "notify_webhook"
 #define NAMELESS  "_" /* as in MinIO's ARNs */
 
-/* Takes "notify_webhook[:NAME]" off the text. NULL: it names another subsystem, and the error is set. */
+static bool is_webhook(struct slice text)
+{
+    return slice_starts(text, slice_str(SUBSYSTEM));
+}
+
+/* Takes "notify_webhook[:NAME]" off the text. NULL: the name is not valid, and the error is set. */
 static const char *name_take(struct minio_request *request, struct slice *text)
 {
     const uint8_t *blank = text->len > 0 ? memchr(text->data, ' ', text->len) : NULL;
@@ -20,24 +25,23 @@ static const char *name_take(struct minio_request *request, struct slice *text)
     if (slice_starts(word, slice_str(SUBSYSTEM ":")) && target_name_valid(name)) {
         return arena_strndup(&request->arena, name.data, name.len);
     }
-    request->code = "NotImplemented";
-    (void)server_fail(
-        &request->e, 501,
-        "only " SUBSYSTEM
-        "[:NAME] is supported: add other targets with 'cairn target add', and set options in cairn.ini ('cairn server --help')");
+    (void)server_fail(&request->e, 400, "this is not a valid name for a webhook: see 'cairn target --help'");
     return NULL;
 }
 
 unsigned minio_config_get(struct minio_request *request, json_t **ret_json)
 {
     struct slice key = slice_str(minio_param(request, "key"));
+    if (!is_webhook(key)) {
+        return minio_settings_get(request, key);
+    }
     const bool wants_all = slice_equal_str(key, SUBSYSTEM);
     const char *name = name_take(request, &key);
     json_t *answer = NULL, *target;
     size_t index;
     (void)ret_json;
     if (name == NULL) {
-        return 501;
+        return 400;
     }
     const unsigned status = minio_ask(request, "GET", "/admin/v1/targets", NULL, NULL, &answer);
     json_array_foreach(json_object_get(answer, "targets"), index, target)
@@ -105,10 +109,13 @@ static unsigned webhook_set(struct minio_request *request, const char *name, jso
 unsigned minio_config_set(struct minio_request *request, json_t **ret_json)
 {
     struct slice text = request->body;
+    if (!is_webhook(text)) {
+        return minio_settings_set(request, text);
+    }
     const char *name = name_take(request, &text);
     (void)ret_json;
     if (name == NULL) {
-        return 501;
+        return 400;
     }
     json_t *pairs = minio_pairs_read(text);
     const unsigned status = webhook_set(request, name, pairs);
@@ -119,10 +126,13 @@ unsigned minio_config_set(struct minio_request *request, json_t **ret_json)
 unsigned minio_config_reset(struct minio_request *request, json_t **ret_json)
 {
     struct slice text = request->body;
+    if (!is_webhook(text)) {
+        return minio_settings_reset(request, text);
+    }
     const char *name = name_take(request, &text);
     (void)ret_json;
     if (name == NULL) {
-        return 501;
+        return 400;
     }
     if (s3_trim(text).len > 0) {
         return server_fail(&request->e, 400, "single settings cannot be reset: set the webhook again without them");

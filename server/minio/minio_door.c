@@ -66,6 +66,7 @@ struct door_call {
     struct timer sign_in_timer;
     bool is_root; /* by its token for metrics */
     struct enc text;
+    struct minio_health health; /* for metrics */
     uint8_t standard_medium;
     bool metadata_answers; /* it has, in time */
     bool is_whole;         /* the text */
@@ -125,13 +126,19 @@ static bool writes_find_disks(struct server *server, uint8_t medium)
     return server_ready(server) && cluster_map_place(server->map, id, k, m, (uint8_t)(k + m), medium, NULL, 0, &placement) == ERRC_OK;
 }
 
+static bool writes_judge(const struct door_call *call)
+{
+    struct server *server = call->door->server;
+    const bool is_cut_off = server->cluster != NULL && link_watch_blocks_writes(server->cluster->link_watch, call->standard_medium);
+    return call->metadata_answers && !is_cut_off && !gateway_readiness_refuses_clients(server) &&
+           writes_find_disks(server, call->standard_medium);
+}
+
 static void cluster(struct door_call *call)
 {
     struct server *server = call->door->server;
     const struct slice target = call->http->target;
-    const bool is_cut_off = server->cluster != NULL && link_watch_blocks_writes(server->cluster->link_watch, call->standard_medium);
-    bool healthy = call->metadata_answers && !is_cut_off && !gateway_readiness_refuses_clients(server) &&
-                   writes_find_disks(server, call->standard_medium);
+    const bool healthy = writes_judge(call);
     bool leaves = memmem(target.data, target.len, "maintenance=true", strlen("maintenance=true")) != NULL;
     if (healthy && leaves && server->cluster == NULL) { /* all of it is this one process */
         reply(call, 412, "text/plain", SLICE_EMPTY);
@@ -202,8 +209,14 @@ static void metrics_made(struct task *task)
 static void metrics_write(struct door_call *call)
 {
     struct server *server = call->door->server;
-    call->is_whole = call->path->write != NULL ? call->path->write(server, &call->text)
-                                               : minio_metrics_v3(server, admin_target_path(call->http->target), &call->text);
+    if (call->path->write == NULL) {
+        call->is_whole = minio_metrics_v3(server, admin_target_path(call->http->target), call->health, &call->text);
+        return;
+    }
+    if (call->path->write == minio_metrics_of_cluster) {
+        minio_metrics_health_write(call->health, &call->text);
+    }
+    call->is_whole = call->path->write(server, &call->text);
 }
 
 static void metrics_return(struct door_call *call)
@@ -274,6 +287,7 @@ static void metrics(struct door_call *call)
 {
     struct server *server = call->door->server;
     const struct slice authorization = http_header_find(call->http, "Authorization");
+    call->health = (struct minio_health){ writes_judge(call), call->metadata_answers && reads_judge(call->door) };
     if (server->options.minio.metrics_are_public || server->context.refuses_root || !is_bearer(authorization)) {
         metrics_begin(call);
         return;
@@ -321,12 +335,12 @@ static const struct door_path paths[] = {
     { "/minio/health/ready", ready, SOON_MS, NULL, false },
     { "/minio/health/cluster", cluster, LATER_MS, NULL, false },
     { "/minio/health/cluster/read", cluster_read, LATER_MS, NULL, false },
-    { "/minio/v2/metrics/cluster", metrics, SOON_MS, minio_metrics_of_cluster, false },
+    { "/minio/v2/metrics/cluster", metrics, LATER_MS, minio_metrics_of_cluster, false },
     { "/minio/v2/metrics/node", metrics, SOON_MS, minio_metrics_of_disks, false },
     { "/minio/v2/metrics/bucket", metrics, SOON_MS, minio_metrics_of_buckets, true },
     { "/minio/v2/metrics/resource", metrics, SOON_MS, minio_metrics_of_disks, false },
     { "/minio/prometheus/metrics", metrics, SOON_MS, minio_metrics_legacy, false },
-    { MINIO_METRICS_V3_PATH, metrics, SOON_MS, NULL, false },
+    { MINIO_METRICS_V3_PATH, metrics, LATER_MS, NULL, false },
 };
 /* clang-format on */
 

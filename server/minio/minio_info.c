@@ -1,14 +1,17 @@
-/* `mc admin info`: counts of the metadata, and the disks as this process knows them; `mc admin service restart`. */
+/* `mc admin info`: counts of the metadata, and the disks as this process knows them; `mc admin service`. */
 #include "common/base/mem.h"
 #include "features/service/default_scheme.h"
 #include "features/service/json_set.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "server/cluster/roles/server_node.h"
+#include "server/metrics/process_metrics.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
 
 #include <signal.h>
 #include <unistd.h>
+
+#define BACKEND_ERASURE 2
 
 static json_t *count_json(uint64_t count)
 {
@@ -84,6 +87,36 @@ static void disks_set(struct server *server, const struct meta_cluster_reply *ma
     backend_set(scheme, json, online, offline);
 }
 
+/* All disks are one set of one pool. */
+static void pools_set(json_t *json)
+{
+    json_int_t used_bytes = 0, total_bytes = 0;
+    size_t index, drive_index;
+    json_t *process, *drive;
+    json_array_foreach(json_object_get(json, "servers"), index, process)
+    {
+        json_array_foreach(json_object_get(process, "drives"), drive_index, drive)
+        {
+            used_bytes += json_integer_value(json_object_get(drive, "usedspace"));
+            total_bytes += json_integer_value(json_object_get(drive, "totalspace"));
+        }
+    }
+    json_t *set = json_pack("{s:i,s:I,s:I,s:O,s:O,s:O}", "id", 0, "rawUsage", used_bytes, "rawCapacity", total_bytes, "usage",
+                            json_object_get(json_object_get(json, "usage"), "size"), "objectsCount",
+                            json_object_get(json_object_get(json, "objects"), "count"), "versionsCount",
+                            json_object_get(json_object_get(json, "versions"), "count"));
+    (void)json_object_set_new(json, "pools", json_pack("{s:{s:o}}", "0", "0", set));
+}
+
+/* A gateway does not know when the storage nodes started. */
+static void uptime_set(struct server *server, json_t *json)
+{
+    if (server->cluster == NULL) {
+        json_t *process = json_array_get(json_object_get(json, "servers"), 0);
+        (void)json_object_set_new(process, "uptime", json_integer((json_int_t)process_uptime_s()));
+    }
+}
+
 static void counts_set(const struct meta_status *status, json_t *json)
 {
     (void)json_object_set_new(json, "buckets", count_json(status->buckets));
@@ -111,29 +144,56 @@ unsigned minio_info(struct minio_request *request, json_t **ret_json)
     }
     if (rc == ERRC_OK) {
         disks_set(server, &call.op.cluster, scheme, json);
+        pools_set(json);
+        uptime_set(server, json);
     }
     *ret_json = json;
     return rc == ERRC_OK ? 200 : 503;
 }
 
-/* The process stops in order, this answer included, and begins anew with what cairn.ini and its variables say by then. */
+unsigned minio_storage_info(struct minio_request *request, json_t **ret_json)
+{
+    json_auto_t *info = NULL;
+    const unsigned status = minio_info(request, &info);
+    if (status != 200) {
+        return status;
+    }
+    json_t *disks = json_array(), *process;
+    size_t index;
+    json_array_foreach(json_object_get(info, "servers"), index, process)
+    {
+        (void)json_array_extend(disks, json_object_get(process, "drives"));
+    }
+    const json_t *backend = json_object_get(info, "backend");
+    *ret_json = json_pack("{s:o,s:{s:i,s:O,s:O,s:O,s:O}}", "Disks", disks, "Backend", "Type", BACKEND_ERASURE, "StandardSCParity",
+                          json_object_get(backend, "standardSCParity"), "RRSCParity", json_object_get(backend, "rrSCParity"), "TotalSets",
+                          json_object_get(backend, "totalSets"), "DrivesPerSet", json_object_get(backend, "totalDrivesPerSet"));
+    return 200;
+}
+
+/* The process stops in order, this answer included, and after a restart begins anew with what cairn.ini and its variables say by then. */
 unsigned minio_service(struct minio_request *request, json_t **ret_json)
 {
     const char *action = minio_param(request, "action");
     bool dry = strcmp(minio_param(request, "dry-run"), "true") == 0;
     request->code = "NotImplemented";
-    if (strcmp(action, "restart") != 0) {
-        return server_fail(&request->e, 501, "only a restart is supported: stop 'cairn server' with your service manager");
+    const bool stops = strcmp(action, "stop") == 0;
+    if (!stops && strcmp(action, "restart") != 0) {
+        return server_fail(&request->e, 501, "only restart and stop are supported");
+    }
+    if (stops && !request->caller->is_root) {
+        request->code = "AccessDenied";
+        return server_fail(&request->e, 403, "access denied: only root may stop the server");
     }
     if (request->server->options.supervision != NULL) {
-        return server_fail(&request->e, 501, "restart one machine at a time, each after 'cairn machine ok-to-stop NAME'");
+        return server_fail(&request->e, 501, "restart or stop one machine at a time, each after 'cairn machine ok-to-stop NAME'");
     }
     if (request->server->cluster != NULL) {
-        return server_fail(&request->e, 501, "restart a cluster process by process, for example with 'systemctl restart cairn-gateway'");
+        return server_fail(&request->e, 501, "restart or stop a cluster process by process, as with 'systemctl restart cairn-gateway'");
     }
     *ret_json = json_pack("{s:s,s:b}", "action", action, "dryRun", dry);
     if (!dry) {
-        (void)kill(getpid(), SERVER_AGAIN_SIGNAL); /* to oneself: it cannot fail */
+        (void)kill(getpid(), stops ? SIGTERM : SERVER_AGAIN_SIGNAL); /* to oneself: it cannot fail */
     }
     return 200;
 }

@@ -5,7 +5,6 @@
 
 #include <stdlib.h>
 
-#define NO_KEY "XMinioInvalidIAMCredentials"
 #define NEVER "1970-01-01T00:00:00Z" /* of new keys and in lists, as `mc` reads it: without any time it breaks off */
 
 /* `never`: what stands for no end; NULL: null. */
@@ -64,7 +63,7 @@ static unsigned changer_check(struct minio_request *request)
 /* The key that the query names, for a change. Gives. */
 static json_t *key_named(struct minio_request *request)
 {
-    request->code = NO_KEY;
+    request->code = MINIO_NO_KEY;
     return json_pack("{s:s,s:s*}", "access_key", minio_param(request, "accessKey"), "user",
                      request->caller->only_own ? request->caller->user : NULL);
 }
@@ -78,7 +77,7 @@ unsigned minio_keys(struct minio_request *request, json_t **ret_json)
     json_t *accounts = json_array();
     size_t index;
     json_t *key;
-    request->code = "XMinioAdminNoSuchUser";
+    request->code = MINIO_NO_USER;
     unsigned status = user_meant(request, minio_param(request, "user"), &user);
     status = status == 200 && *user != '\0' ? minio_ask(request, "GET", "/admin/v1/keys", user, NULL, &answer) : status;
     if (status == 404 && strcmp(user, ROOT_KEY_HOLDER) == 0) { /* it is made with the first key */
@@ -147,14 +146,14 @@ static json_t *document_text(const json_t *document)
 unsigned minio_key(struct minio_request *request, json_t **ret_json)
 {
     json_t *key = NULL;
-    request->code = NO_KEY;
+    request->code = MINIO_NO_KEY;
     unsigned status = minio_ask(request, "GET", "/admin/v1/keys/show", minio_param(request, "accessKey"), NULL, &key);
     if (status == 404 || (status == 200 && request->caller->only_own && strcmp(minio_text(key, "user"), request->caller->user) != 0)) {
         minio_forget(request);
         status = server_fail(&request->e, 404, "there is no such access key: see 'cairn key list'");
     }
     if (status == 200) {
-        const json_t *policy = json_object_get(key, "policy");
+        const json_t *policy = minio_policy_shown(key);
         *ret_json = key_json(key, NULL);
         (void)json_object_set_new(*ret_json, "policy", json_is_object(policy) ? document_text(policy) : json_string(""));
     }
@@ -191,7 +190,7 @@ static bool limits_take(struct minio_request *request, json_t *asked, json_t *bo
         if (json_object_set_new(asked, "key_policy", text) != 0) {
             return false;
         }
-        (void)json_object_set_new(asked, "minio_forms", json_true());
+        (void)json_object_set_new(asked, "minio_meaning", json_true());
     }
     member_take(asked, "expires_at", body, end_member);
     if (strcmp(minio_text(body, end_member), NEVER) == 0) {
@@ -242,7 +241,9 @@ static unsigned key_add(struct minio_request *request, json_t *body, json_t **re
     if (request->caller->is_root && strcmp(user, ROOT_KEY_HOLDER) == 0) {
         return root_key_add(request, asked, ret_made);
     }
-    return minio_ask(request, "POST", "/admin/v1/keys", NULL, asked, ret_made);
+    status = minio_ask(request, "POST", "/admin/v1/keys", NULL, asked, ret_made);
+    request->code = status == 404 ? MINIO_NO_USER : request->code;
+    return status;
 }
 
 unsigned minio_key_add(struct minio_request *request, json_t **ret_json)

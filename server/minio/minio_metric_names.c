@@ -83,8 +83,11 @@ bool minio_metrics_v3_blocks(struct slice path)
     return path_includes(path, "minio_cluster_usage_buckets_");
 }
 
-bool minio_metrics_v3(struct server *server, struct slice path, struct enc *text)
+bool minio_metrics_v3(struct server *server, struct slice path, struct minio_health health, struct enc *text)
 {
+    if (path_includes(path, "minio_cluster_erasure-set_")) {
+        minio_metrics_health_v3_write(health, text);
+    }
     struct enc page = ENC_INIT;
     minio_metrics_totals_write(server, true, &page);
     const bool is_whole =

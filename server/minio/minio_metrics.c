@@ -5,7 +5,6 @@
 #include "features/service/default_scheme.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "server/admin/admin_api.h"
-#include "server/cluster/gateway_readiness.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/roles/server_node.h"
 #include "server/metrics/server_observe.h"
@@ -21,6 +20,30 @@
 static void single(struct enc *text, const char *name, const char *help, uint64_t value)
 {
     enc_format(text, "# HELP %s %s\n# TYPE %s gauge\n%s %" PRIu64 "\n", name, help, name, name, value);
+}
+
+/* ---- health ---- */
+
+#define WRITES_HELP "1 while the metadata is available and writes find enough disks."
+
+static void verdict_write(struct enc *text, const char *name, const char *labels, const char *help, bool holds)
+{
+    enc_format(text, "# HELP %s %s\n# TYPE %s gauge\n%s%s %d\n", name, help, name, name, labels, holds ? 1 : 0);
+}
+
+void minio_metrics_health_write(struct minio_health health, struct enc *text)
+{
+    verdict_write(text, "minio_cluster_health_status", "", WRITES_HELP, health.takes_writes);
+    verdict_write(text, "minio_cluster_health_erasure_set_status", "{pool=\"0\",set=\"0\"}", WRITES_HELP, health.takes_writes);
+}
+
+void minio_metrics_health_v3_write(struct minio_health health, struct enc *text)
+{
+    static const char labels[] = "{pool_id=\"0\",set_id=\"0\"}";
+    verdict_write(text, "minio_cluster_erasure_set_overall_health", "", WRITES_HELP, health.takes_writes);
+    verdict_write(text, "minio_cluster_erasure_set_health", labels, WRITES_HELP, health.takes_writes);
+    verdict_write(text, "minio_cluster_erasure_set_write_health", labels, WRITES_HELP, health.takes_writes);
+    verdict_write(text, "minio_cluster_erasure_set_read_health", labels, "1 while all data can be read.", health.serves_reads);
 }
 
 /* ---- disks ---- */
@@ -175,7 +198,6 @@ void minio_metrics_totals_write(struct server *server, bool has_v3_labels, struc
 
 bool minio_metrics_of_cluster(struct server *server, struct enc *text)
 {
-    single(text, "minio_cluster_health_status", "1 while requests are served.", gateway_readiness_holds(server) ? 1 : 0);
     minio_metrics_totals_write(server, false, text);
     server_metrics_write(server, !server->options.minio.metrics_are_public, text);
     return true;

@@ -5,14 +5,18 @@
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
 
-#define NO_POLICY "XMinioAdminNoSuchPolicy"
+json_t *minio_policy_shown(const json_t *answer)
+{
+    json_t *written = json_object_get(answer, "as_written");
+    return written != NULL ? written : json_object_get(answer, "policy");
+}
 
 /* The document of a policy; gives, in *ret_json. */
 static unsigned document_ask(struct minio_request *request, const char *name, json_t **ret_json)
 {
     json_t *answer = NULL;
     unsigned status = minio_ask(request, "GET", "/admin/v1/policies/show", name, NULL, &answer);
-    *ret_json = json_incref(json_object_get(answer, "policy"));
+    *ret_json = json_incref(minio_policy_shown(answer));
     json_decref(answer);
     return status;
 }
@@ -41,7 +45,7 @@ unsigned minio_policy(struct minio_request *request, json_t **ret_json)
 {
     const char *name = minio_param(request, "name");
     json_t *document = NULL;
-    request->code = NO_POLICY;
+    request->code = MINIO_NO_POLICY;
     unsigned status = document_ask(request, name, &document);
     bool described = strcmp(minio_param(request, "v"), "2") == 0;
     *ret_json = status != 200 ? NULL : described ? json_pack("{s:s,s:O}", "PolicyName", name, "Policy", document) : json_incref(document);
@@ -54,7 +58,7 @@ json_t *minio_policy_text(struct minio_request *request, const char *name, struc
     struct enc text = ENC_INIT;
     json_auto_t *notes = json_array();
     const bool is_valid = minio_policy_adapt(given, MINIO_POLICY_SENT, &text, notes, &request->e) == ERRC_OK;
-    json_t *json = is_valid ? json_stringn((const char *)text.data, text.len) : NULL;
+    json_t *json = is_valid ? json_stringn((const char *)given.data, given.len) : NULL;
     enc_free(&text);
     if (is_valid && json_array_size(notes) > 0) { /* mc has no way to show them */
         json_auto_t *joined = minio_joined(notes);
@@ -72,14 +76,24 @@ unsigned minio_policy_add(struct minio_request *request, json_t **ret_json)
         return 400;
     }
     return minio_change(request, "/admin/v1/policies",
-                        json_pack("{s:s,s:o,s:b}", "name", minio_param(request, "name"), "policy", text, "minio_forms", true));
+                        json_pack("{s:s,s:o,s:b}", "name", minio_param(request, "name"), "policy", text, "minio_meaning", true));
 }
 
 unsigned minio_policy_remove(struct minio_request *request, json_t **ret_json)
 {
     (void)ret_json;
-    request->code = NO_POLICY;
-    return minio_delete(request, "/admin/v1/policies/delete", minio_param(request, "name"));
+    request->code = MINIO_NO_POLICY;
+    const char *name = minio_param(request, "name");
+    const unsigned status = minio_delete(request, "/admin/v1/policies/delete", name);
+    if (status != 404) {
+        return status;
+    }
+    /* Start scripts remove a policy before they create it. One whose name differs only in case is still there, and they must hear that. */
+    const struct error refusal = request->e;
+    minio_forget(request);
+    const bool is_missing = minio_ask(request, "GET", "/admin/v1/policies/show", name, NULL, NULL) == 404;
+    request->e = is_missing ? (struct error)ERROR_INIT : refusal;
+    return is_missing ? 200 : 404;
 }
 
 /* ---- attach, detach ---- */
@@ -119,6 +133,7 @@ static json_t *policies_of(struct minio_request *request, struct holder holder, 
     json_t *found = json_incref(json_object_get(one, "policies"));
     json_decref(answer);
     if (*ret_status == 200 && found == NULL) {
+        request->code = is_user ? MINIO_NO_USER : MINIO_NO_GROUP;
         *ret_status = server_fail(&request->e, 404, is_user ? "there is no such user: see 'cairn user list'"
                                                             : "there is no such group: see 'cairn group list'");
     }
@@ -158,7 +173,7 @@ static unsigned associate(struct minio_request *request, bool attach, json_t **r
     struct holder holder;
     json_t *body = minio_body(request);
     json_t *policies = json_object_get(body, "policies");
-    request->code = NO_POLICY;
+    request->code = MINIO_NO_POLICY;
     unsigned status = 400;
     if (body != NULL && !holder_of(body, &holder)) {
         status = server_fail(&request->e, 400, "specify either 'user' or 'group'");
@@ -231,60 +246,11 @@ unsigned minio_policy_set(struct minio_request *request, json_t **ret_json)
     const char *names = minio_param(request, "policyName");
     unsigned status = 0;
     (void)ret_json;
-    request->code = NO_POLICY;
+    request->code = MINIO_NO_POLICY;
     json_t *has = policies_of(request, holder, &status);
     status = status == 200 ? names_each(request, holder, names, false) : status;
     status = status == 200 ? names_each(request, holder, names, true) : status;
     status = status == 200 ? others_detach(request, holder, has, names) : status;
     json_decref(has);
-    return status;
-}
-
-/* ---- who has which ---- */
-
-/* Does he have one of those that are asked for? */
-static bool has_policy(struct minio_request *request, json_t *policies)
-{
-    bool has = false;
-    size_t index;
-    json_t *one;
-    json_array_foreach(policies, index, one) {
-        has = has || minio_is_asked(request, "policy", json_string_value(one));
-    }
-    return has;
-}
-
-/* Those who have any policy, or one of `policy`. Parameters name them: where only the other kind is named, none of this one. */
-static json_t *mappings(struct minio_request *request, json_t *holders, const char *kind, const char *other_kind)
-{
-    json_t *found = json_array();
-    size_t index;
-    json_t *holder;
-    bool is_asked = *minio_param(request, kind) != '\0' || *minio_param(request, other_kind) == '\0';
-    json_array_foreach(holders, index, holder) {
-        json_t *name = json_object_get(holder, "name");
-        json_t *policies = json_object_get(holder, "policies");
-        if (is_asked && minio_is_asked(request, kind, json_string_value(name)) && has_policy(request, policies)) {
-            (void)json_array_append_new(found, json_pack("{s:O,s:O}", kind, name, "policies", policies));
-        }
-    }
-    return found;
-}
-
-unsigned minio_policy_entities(struct minio_request *request, json_t **ret_json)
-{
-    char now[S3_TIME_ISO_BYTES];
-    json_t *users = NULL;
-    json_t *groups = NULL;
-    unsigned status = minio_ask(request, "GET", "/admin/v1/users", NULL, NULL, &users);
-    status = status == 200 ? minio_ask(request, "GET", "/admin/v1/groups", NULL, NULL, &groups) : status;
-    s3_time_iso(env_wall_ms(request->server->env), now);
-    if (status == 200) {
-        json_t *of_users = mappings(request, json_object_get(users, "users"), "user", "group");
-        json_t *of_groups = mappings(request, json_object_get(groups, "groups"), "group", "user");
-        *ret_json = json_pack("{s:s,s:o,s:o}", "timestamp", now, "userMappings", of_users, "groupMappings", of_groups);
-    }
-    json_decref(users);
-    json_decref(groups);
     return status;
 }

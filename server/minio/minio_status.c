@@ -1,7 +1,9 @@
-/* `mc admin kms key status` and `mc admin replicate status`. */
+/* `mc admin kms key`, and `mc admin replicate status` and `info`. */
 #include "features/replication/bucket/site_state.h"
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
+
+#include <fnmatch.h>
 
 /* MinIO's names of keys are aliases in root's account here. */
 static unsigned key_status(struct minio_request *request, const char *name, json_t **ret_json)
@@ -34,6 +36,34 @@ unsigned minio_kms_key_status(struct minio_request *request, json_t **ret_json)
     }
     *ret_json = json_pack("{s:s}", "key-id", "cluster-key"); /* of SSE-S3; it cannot be disabled */
     return minio_ask(request, "GET", "/admin/v1/kms", NULL, NULL, NULL);
+}
+
+unsigned minio_kms_key_create(struct minio_request *request, json_t **ret_json)
+{
+    (void)ret_json;
+    json_t *body = json_pack("{s:s}", "alias", minio_param(request, "key-id"));
+    return body != NULL ? minio_change(request, "/admin/v1/kms/keys", body) : server_fail(&request->e, 400, "the name is not UTF-8");
+}
+
+unsigned minio_kms_keys(struct minio_request *request, json_t **ret_json)
+{
+    const char *pattern = *minio_param(request, "pattern") != '\0' ? minio_param(request, "pattern") : "*";
+    json_auto_t *answer = NULL;
+    const unsigned status = minio_ask(request, "GET", "/admin/v1/kms/keys", NULL, NULL, &answer);
+    size_t index, alias_index;
+    json_t *key, *alias;
+    *ret_json = json_array();
+    json_array_foreach(json_object_get(answer, "keys"), index, key)
+    {
+        json_array_foreach(json_object_get(key, "aliases"), alias_index, alias)
+        {
+            const char *name = json_string_value(alias) + strlen("alias/");
+            if (strcmp(minio_text(key, "account"), ACCOUNT_ROOT) == 0 && fnmatch(pattern, name, 0) == 0) {
+                (void)json_array_append_new(*ret_json, json_pack("{s:s,s:O}", "name", name, "createdAt", json_object_get(key, "created")));
+            }
+        }
+    }
+    return status;
 }
 
 /* mc shows counts of each kind of entity on each site, which a standby's mirror does not keep. */

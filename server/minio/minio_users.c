@@ -2,9 +2,6 @@
 #include "server/minio/minio_verbs.h"
 #include "server/server.h"
 
-#define NO_USER "XMinioAdminNoSuchUser"
-#define NO_GROUP "XMinioAdminNoSuchGroup"
-
 static json_t *user_json(json_t *user)
 {
     const char *state = json_string_value(json_object_get(user, "state"));
@@ -31,7 +28,7 @@ unsigned minio_users(struct minio_request *request, json_t **ret_json)
 unsigned minio_user(struct minio_request *request, json_t **ret_json)
 {
     json_t *user = NULL;
-    request->code = NO_USER;
+    request->code = MINIO_NO_USER;
     unsigned status = minio_ask(request, "GET", "/admin/v1/users/show", minio_param(request, "accessKey"), NULL, &user);
     *ret_json = status == 200 ? user_json(user) : NULL;
     json_decref(user);
@@ -108,7 +105,7 @@ unsigned minio_user_state(struct minio_request *request, json_t **ret_json)
 {
     bool enabled = false;
     (void)ret_json;
-    request->code = NO_USER;
+    request->code = MINIO_NO_USER;
     unsigned status = state_read(request, minio_param(request, "status"), &enabled);
     return status == 200 ? state_set(request, minio_param(request, "accessKey"), enabled) : status;
 }
@@ -116,7 +113,7 @@ unsigned minio_user_state(struct minio_request *request, json_t **ret_json)
 unsigned minio_user_remove(struct minio_request *request, json_t **ret_json)
 {
     (void)ret_json;
-    request->code = NO_USER;
+    request->code = MINIO_NO_USER;
     return minio_delete(request, "/admin/v1/users/delete", minio_param(request, "accessKey"));
 }
 
@@ -140,7 +137,7 @@ unsigned minio_group(struct minio_request *request, json_t **ret_json)
 {
     json_t *answer = NULL;
     const char *name = minio_param(request, "group");
-    request->code = NO_GROUP;
+    request->code = MINIO_NO_GROUP;
     unsigned status = minio_ask(request, "GET", "/admin/v1/groups", NULL, NULL, &answer);
     json_t *group = minio_named(json_object_get(answer, "groups"), name);
     if (group != NULL) {
@@ -161,6 +158,7 @@ static unsigned members_find(struct minio_request *request, json_t *members)
     for (size_t i = 0; status == 200 && i < json_array_size(members); i++) {
         status = minio_ask(request, "GET", "/admin/v1/users/show", json_string_value(json_array_get(members, i)), NULL, NULL);
     }
+    request->code = status == 404 ? MINIO_NO_USER : request->code;
     return status;
 }
 
@@ -217,7 +215,7 @@ unsigned minio_group_update(struct minio_request *request, json_t **ret_json)
     json_t *body = minio_body(request);
     const char *refusal = body != NULL ? group_refusal(body) : NULL;
     (void)ret_json;
-    request->code = NO_GROUP;
+    request->code = MINIO_NO_GROUP;
     unsigned status = 400;
     if (refusal != NULL) {
         status = server_fail(&request->e, 400, refusal);
@@ -237,7 +235,7 @@ unsigned minio_group_state(struct minio_request *request, json_t **ret_json)
     if (status != 200) {
         return status;
     }
-    request->code = NO_GROUP;
+    request->code = MINIO_NO_GROUP;
     return minio_change(request, "/admin/v1/groups/state",
                         json_pack("{s:s,s:b}", "name", minio_param(request, "group"), "enabled", enabled));
 }

@@ -15,6 +15,9 @@
 static const struct minio_verb verbs[] = {
     /* method, path, verb, sealed body, sealed answer, 204, action */
     { "GET", "info", minio_info, false, false, false, MAY_STATUS_READ },
+    { "GET", "storageinfo", minio_storage_info, false, false, false, MAY_STATUS_READ },
+    { "GET", "datausageinfo", minio_data_usage, false, false, false, MAY_SETTING_READ },
+    { "GET", "accountinfo", minio_account_info, false, false, false, MAY_SETTING_READ },
     { "POST", "service", minio_service, false, false, false, MAY_SERVICE_RESTART },
     { "GET", "list-users", minio_users, false, true, false, MAY_IDENTITY_READ },
     { "GET", "user-info", minio_user, false, false, false, MAY_IDENTITY_READ },
@@ -54,6 +57,10 @@ static const struct minio_verb verbs[] = {
     { "DELETE", "del-config-kv", minio_config_reset, true, false, false, MAY_EVENT_WRITE },
     { "GET", "export-iam", minio_iam_export, false, false, false, MAY_IDENTITY_READ },
     { "GET", "site-replication/status", minio_site_status, false, false, false, MAY_STATUS_READ },
+    { "GET", "site-replication/info", minio_site_status, false, false, false, MAY_STATUS_READ },
+    { "POST", "key/create", minio_kms_key_create, false, false, false, MAY_KMS_WRITE },
+    { "POST", "kms/key/create", minio_kms_key_create, false, false, false, MAY_KMS_WRITE },
+    { "GET", "key/list", minio_kms_keys, false, false, false, MAY_KMS_READ },
     { "GET", "kms/key/status", minio_kms_key_status, false, false, false, MAY_KMS_READ },
     { "GET", "key/status", minio_kms_key_status, false, false, false, MAY_KMS_READ },
 };
@@ -73,31 +80,6 @@ bool minio_verb_is_of_keys(const struct minio_verb *verb)
 {
     return verb->run == minio_keys || verb->run == minio_keys_of_all || verb->run == minio_key || verb->run == minio_key_add ||
            verb->run == minio_key_change || verb->run == minio_key_remove;
-}
-
-const char *minio_verb_missing(struct slice name)
-{
-    static const struct {
-        const char *start;
-        const char *text;
-    } rows[] = {
-        { "help-config-kv", "not supported: set options in cairn.ini ('cairn server --help')" },
-        { "config", "not supported: set options in cairn.ini ('cairn server --help')" },
-        { "heal", "not supported: Cairn repairs automatically; 'cairn repair status' and 'cairn scrub status' show the progress" },
-        { "background-heal", "not supported: Cairn repairs automatically; 'cairn repair status' shows the progress" },
-        { "pools", "not supported: 'cairn node drain' and 'cairn disk drain' move data off nodes and disks" },
-        { "key/", "not supported: 'cairn kms key' manages keys" },
-        { "site-replication", "not supported: 'cairn site' manages a standby site" },
-        { "import-iam", "not supported: 'cairn migrate users FILE' imports this archive" },
-        { "rebalance", "not supported: use 'cairn rebalance'" },
-        { "update", "not supported: upgrade by installing a new package or image" },
-    };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        if (slice_starts(name, slice_str(rows[i].start))) {
-            return rows[i].text;
-        }
-    }
-    return "Cairn does not support this call: 'cairn --help' lists its own commands";
 }
 
 /* ---- what they share ---- */

@@ -16,6 +16,12 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+/* Codes of a 404, whose messages minio_wording.h provides. */
+#define MINIO_NO_USER   "XMinioAdminNoSuchUser"
+#define MINIO_NO_GROUP  "XMinioAdminNoSuchGroup"
+#define MINIO_NO_POLICY "XMinioAdminNoSuchPolicy"
+#define MINIO_NO_KEY    "XMinioInvalidIAMCredentials"
+
 struct server;
 
 struct minio_request {
@@ -44,9 +50,7 @@ struct minio_verb {
 };
 
 const struct minio_verb *minio_verb_find(struct slice method, struct slice name); /* NULL: not offered */
-bool minio_verb_is_of_keys(const struct minio_verb *verb); /* a user may ask it for his own */
-/* What to say of a call that is not offered. */
-const char *minio_verb_missing(struct slice name);
+bool minio_verb_is_of_keys(const struct minio_verb *verb);                        /* a user may ask it for his own */
 
 /* ---- for the verbs ---- */
 
@@ -90,13 +94,16 @@ unsigned minio_group_state(struct minio_request *request, json_t **ret_json);
 /* minio_policies.c */
 unsigned minio_policies(struct minio_request *request, json_t **ret_json);
 unsigned minio_policy(struct minio_request *request, json_t **ret_json);
-/* Gives the text that has MinIO's meaning here. `name` is for the log. NULL: request->e is set. */
+/* The document in the answer of policies/show or keys/show, as it was written for MinIO. Borrowed. */
+json_t *minio_policy_shown(const json_t *answer);
+/* Gives the text, after logging under `name` how it will be adapted. NULL: it cannot be, and request->e is set. */
 json_t *minio_policy_text(struct minio_request *request, const char *name, struct slice given);
 unsigned minio_policy_add(struct minio_request *request, json_t **ret_json);
 unsigned minio_policy_remove(struct minio_request *request, json_t **ret_json);
 unsigned minio_policy_attach(struct minio_request *request, json_t **ret_json);
 unsigned minio_policy_detach(struct minio_request *request, json_t **ret_json);
 unsigned minio_policy_set(struct minio_request *request, json_t **ret_json);
+/* minio_entities.c */
 unsigned minio_policy_entities(struct minio_request *request, json_t **ret_json);
 /* minio_keys.c */
 unsigned minio_keys(struct minio_request *request, json_t **ret_json);
@@ -109,16 +116,26 @@ unsigned minio_key_remove(struct minio_request *request, json_t **ret_json);
 unsigned minio_config_get(struct minio_request *request, json_t **ret_json);
 unsigned minio_config_set(struct minio_request *request, json_t **ret_json);
 unsigned minio_config_reset(struct minio_request *request, json_t **ret_json);
+/* minio_settings.c: the subsystems other than notify_webhook. `text` is SUBSYSTEM KEY=VALUE... */
+unsigned minio_settings_get(struct minio_request *request, struct slice text);
+unsigned minio_settings_set(struct minio_request *request, struct slice text);
+unsigned minio_settings_reset(struct minio_request *request, struct slice text);
+/* minio_usage.c */
+unsigned minio_data_usage(struct minio_request *request, json_t **ret_json);
+unsigned minio_account_info(struct minio_request *request, json_t **ret_json);
 /* minio_export.c */
 unsigned minio_iam_export(struct minio_request *request, json_t **ret_json);
 /* minio_status.c */
 unsigned minio_kms_key_status(struct minio_request *request, json_t **ret_json);
+unsigned minio_kms_key_create(struct minio_request *request, json_t **ret_json);
+unsigned minio_kms_keys(struct minio_request *request, json_t **ret_json);
 unsigned minio_site_status(struct minio_request *request, json_t **ret_json);
 /* minio_quota.c */
 unsigned minio_quota(struct minio_request *request, json_t **ret_json);
 unsigned minio_quota_set(struct minio_request *request, json_t **ret_json);
 /* minio_info.c */
 unsigned minio_info(struct minio_request *request, json_t **ret_json);
+unsigned minio_storage_info(struct minio_request *request, json_t **ret_json);
 unsigned minio_service(struct minio_request *request, json_t **ret_json);
 
 #endif

@@ -4,6 +4,8 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
+#include "features/kms/kms_record.h"
+#include "features/kms/kms_static_key.h"
 #include "features/replication/site/site_baseline.h"
 #include "features/replication/site/site_difference.h"
 #include "features/replication/site/site_resume.h"
@@ -41,13 +43,35 @@ static bool is_same(struct cluster_id x, struct cluster_id y)
 
 /* ---- becoming a stand-by ---- */
 
+static bool is_static_key(const struct site_item *item)
+{
+    struct dec record = dec_of(item->value);
+    if (!slice_starts(item->name, slice_str(KMS_KEY_RECORDS)) || dec_u8(&record) != 1) {
+        return false;
+    }
+    const struct slice text = dec_bytes(&record);
+    json_auto_t *key = json_loadb((const char *)text.data, text.len, 0, NULL);
+    return strcmp(kms_text(key, "description"), KMS_STATIC_KEY_DESCRIPTION) == 0;
+}
+
+/* Nobody asked for the key that MINIO_KMS_SECRET_KEY brings, so it must not prevent this. An alias is nothing without another key. */
+static bool has_own_items(const struct site_items *items)
+{
+    for (size_t i = 0; i < items->count; i++) {
+        if (!slice_starts(items->all[i].name, slice_str(KMS_ALIAS_RECORDS)) && !is_static_key(&items->all[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static unsigned emptiness_check(struct server *server, struct error *e)
 {
     unsigned status = 200;
     for (uint8_t scope = SITE_IDENTITIES; status == 200 && scope <= SITE_BUCKETS; scope++) {
         struct site_items items;
         status = site_items_read(&server->context, &(struct site_place){ .scope = scope }, &items, e);
-        if (status == 200 && items.count > 0) {
+        if (status == 200 && has_own_items(&items)) {
             status = server_fail(e, 409,
                                  scope == SITE_BUCKETS ? "it has buckets: a standby must start empty"
                                                        : "it has users, groups or policies, or keys: a standby must start empty");

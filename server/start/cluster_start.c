@@ -418,6 +418,7 @@ const server_step *cluster_steps(const struct server_options *options)
         compat_mode_start,
         server_step_gateway,
         server_step_minio_compression,
+        server_step_minio_kms_key,
         server_step_defaults,
         server_step_admin,
         server_step_front,

@@ -505,6 +505,7 @@ enum errc server_start(const struct server_options *options, struct server **ret
         compat_mode_start,
         server_step_gateway,
         server_step_minio_compression,
+        server_step_minio_kms_key,
         server_step_defaults,
         server_step_admin,
         server_step_front,

@@ -31,6 +31,8 @@ void server_cache_free(struct server *server);
 MUST_CHECK enum errc server_step_defaults(struct server *server, struct error *e);
 /* minio_compression.c: after the store's mode is known. */
 MUST_CHECK enum errc server_step_minio_compression(struct server *server, struct error *e);
+/* minio_kms_key.c: before any bucket can name the key. */
+MUST_CHECK enum errc server_step_minio_kms_key(struct server *server, struct error *e);
 void server_admin_auth_prepare(struct server *server); /* from then on admin_authenticate() knows the root keys */
 MUST_CHECK enum errc server_admin_loop_start(struct server *server, struct error *e); /* unless it runs; it ends with those of S3 */
 /* console_start.c. Decides whether and where the console is served, before any port is open. */

@@ -2,7 +2,7 @@
 """Gives a real MinIO and Cairn in exact mode the same random policies through mc, and sends both the same random requests.
 
 Half of a seed's requests go to a fresh Cairn, and half to one that MinIO was migrated to. Cairn may never allow more. Any other difference
-must be a row of the table in docs/reference/minio-exact.md.
+must be a row of the table in docs/reference/minio-exact.md. The same holds for the requests of limits.py.
 """
 import argparse
 import collections
@@ -16,6 +16,7 @@ from pathlib import Path
 from tests.harness.counter import Counter
 from tests.harness.server_world import World
 from tests.migration.migration_world import KMS_KEY, Minio, Target, equal, true
+from tests.minio import limits
 from tests.minio.minio_side import ANONYMOUS, ROOT, Side, policy_of, secret_of, statement
 from tests.minio.random_requests import BUCKETS, KEYS, LISTINGS, Request, versions_of
 
@@ -227,6 +228,19 @@ def run_seed(seed, count, tally):
         comparison.run_requests(count // 2)
 
 
+def compare_limits(tally):
+    with World() as world:
+        sides, faults = (Side(Minio(world)), Side(Target(world, "--compat", "minio-exact"))), []
+        for side in sides:
+            limits.prepare(side)
+        for name, (probe, row) in limits.PROBES.items():
+            at_minio, at_cairn = map(probe, sides)
+            tally[row or "the same limit"] += 1
+            if (at_minio != at_cairn) != (row is not None) or (row is not None and f"| {row} |" not in MANUAL.read_text()):
+                faults.append(f"{name}: MinIO {at_minio}, Cairn {at_cairn}, row {row}")
+        equal(faults, [], "limits that the manual describes wrongly")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seed", type=int, default=1, help="the first seed")
@@ -234,6 +248,7 @@ def main():
     parser.add_argument("--requests", type=int, default=3000, help="for each seed")
     options = parser.parse_args()
     counter, tally = Counter("differential"), collections.Counter()
+    counter.case("limits and leniency", compare_limits, tally)
     for seed in range(options.seed, options.seed + options.seeds):
         counter.case(f"seed {seed}", run_seed, seed, options.requests, tally)
     for name, count in tally.most_common():

@@ -294,7 +294,7 @@ def who_has_which_policy(world):
     equal(admin(up, "POST", "idp/builtin/policy/attach", body={"policies": ["readonly"], "group": "staff"})[0], 200, "its policy")
     for query, users, groups in (("", ["ann", "bob", "carol"], ["staff"]), ("user=ann&user=carol", ["ann", "carol"], []),
                                  ("group=staff", [], ["staff"]), ("user=ann&group=staff", ["ann"], ["staff"]), ("user=dave", [], []),
-                                 ("policy=readonly", ["ann"], ["staff"]), ("user=bob&policy=readonly", [], []),
+                                 ("policy=readonly", ["ann"], ["staff"]), ("user=bob&policy=readonly", ["bob"], []),
                                  ("policy=readonly&policy=writeonly", ["ann", "carol"], ["staff"])):
         answer = up.s3().request("GET", API + "idp/builtin/policy-entities", query)
         equal(answer.status, 200, f"{query}: {answer.body}")

@@ -14,6 +14,8 @@ import ssl
 import subprocess
 import time
 
+import boto3
+
 from tests.console.console_client import Console, fetch
 from tests.harness.conda import programs
 from tests.harness.ports import cluster_ports, free_port
@@ -294,6 +296,10 @@ def all_of_it_works_with_cluster_urls(world):
     status = operator_status(world, admin, certs)
     equal((status["compat"], status["master_key"]["file"]), ("minio-exact", "$MINIO_KMS_SECRET_KEY"))
     has(ls("ann", "anns-secret").stdout, "photos")
+    used_keys = {boto3.client("s3", endpoint_url=f"https://{host}:9000", verify=f"{certs}/public.crt", region_name="us-east-1",
+                              aws_access_key_id="ann", aws_secret_access_key="anns-secret")
+                 .put_object(Bucket="photos", Key="k", ServerSideEncryption="aws:kms", SSEKMSKeyId="key")["SSEKMSKeyId"] for host in hosts}
+    equal(len(used_keys), 1, "keys behind the static key's name")
     has(ls(*ROOT_KEYS).stderr, "InvalidAccessKeyId")
     root = dict(zip(OPERATOR, ROOT_KEYS, strict=True))
     has(world.cairn("status", "--admin", admin, "--ca", f"{certs}/public.crt", env=root).stderr, "MINIO_API_ROOT_ACCESS")

@@ -136,6 +136,8 @@ def mc_admin_refuses_outsiders(world):
                            "status": "enabled", "newStatus": "off", "quota": 1, "size": 1, "quotatype": "hard", "accessKey": "planted"})
         if "service-account" in name or "access-key" in name:
             query["accessKey"] = victim.arguments["iam"]["AccessKeyId"]
+        elif name.endswith("key/create"):
+            query["key-id"] = name.replace("/", "-")
         elif name == "add-user":
             query["accessKey"] = "acme"
         body = {"add-canned-policy": policy(allow("*")), "idp-config/": "client_id=changed",

@@ -4,6 +4,7 @@
 #include "common/base/revision.h"
 #include "features/identity/iam/iam_policies.h"
 #include "features/service/service_context.h"
+#include "gateway/access/policy/policy_written.h"
 #include "gateway/access/text_list.h"
 #include "gateway/s3/s3_uri.h"
 
@@ -34,7 +35,7 @@ void iam_tags_write(struct enc *out, struct slice pairs)
 void iam_document_write(struct enc *out, const char *element, struct slice text)
 {
     s3_xml_open(out, element);
-    s3_uri_encode(out, text, false);
+    s3_uri_encode(out, policy_written_strip(text), false);
     s3_xml_close(out, element);
 }
 
@@ -214,5 +215,6 @@ bool iam_revision_check(struct iam_call *call, struct slice document)
     if (!revision_is_valid(slice_str(expected))) {
         return query_fail(call->query, 400, "ValidationError", "IfRevision must be the SHA-256 of the document in hex, or none.");
     }
-    return revision_matches(slice_str(expected), document) || query_fail(call->query, 412, "PreconditionFailed", REVISION_MISMATCH);
+    return revision_matches(slice_str(expected), policy_written_strip(document)) ||
+           query_fail(call->query, 412, "PreconditionFailed", REVISION_MISMATCH);
 }

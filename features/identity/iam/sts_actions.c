@@ -3,6 +3,7 @@
 #include "features/identity/iam/sts_session.h"
 #include "features/identity/iam/sts_vouched.h"
 #include "features/service/service_context.h"
+#include "gateway/access/identity_login.h"
 #include "gateway/access/text_list.h"
 #include "gateway/s3/documents/s3_xml_write.h"
 
@@ -10,6 +11,7 @@
 #define USERS_SECONDS_MAX 129600u
 #define GUEST_NAME_CHARACTERS_MAX 32
 #define EXTERNAL_ID_CHARACTERS_MAX 1224
+#define ARN_ACCOUNT_FIELD          4
 #define NO_ROLE "arn:xxx:" /* what MinIO's manual has its users send where an SDK insists on a role */
 
 /* ---- the caller's own ---- */
@@ -158,11 +160,29 @@ static bool role_run(struct query_call *call, struct identity_set *set)
     return sts_role_assume(call, set, "sts:AssumeRole", SLICE_EMPTY, &session) && sts_session_issue(call, set, &session);
 }
 
-static bool assume_role(struct query_call *call)
+/* A role that is missing from an account of this store may have been deleted, and its sessions must not gain the caller's rights. */
+static bool role_is_made_up(struct identity_set *set, const char *arn)
+{
+    for (unsigned i = 0; i < ARN_ACCOUNT_FIELD && strchr(arn, ':') != NULL; i++) {
+        arn = strchr(arn, ':') + 1;
+    }
+    const struct slice account = slice_of(arn, strcspn(arn, ":"));
+    return account.len != ACCOUNT_NUMBER_BYTES || identity_account(set, ACCOUNT_BY_PRINCIPAL, account) == NULL;
+}
+
+static bool assume_role_run(struct query_call *call, struct identity_set *set)
 {
     const char *arn = query_text(call, "RoleArn");
-    return query_with_identities(call,
-                                 arn == NULL || *arn == '\0' || slice_starts(slice_str(arn), slice_str(NO_ROLE)) ? no_role_run : role_run);
+    if (arn == NULL || *arn == '\0' || slice_starts(slice_str(arn), slice_str(NO_ROLE))) {
+        return no_role_run(call, set);
+    }
+    const bool follows_minio = call->process->is_minio_exact && (call->principal->is_minio_user || call->principal->kind == PRINCIPAL_ROOT);
+    return follows_minio && role_is_made_up(set, arn) ? no_role_run(call, set) : role_run(call, set);
+}
+
+static bool assume_role(struct query_call *call)
+{
+    return query_with_identities(call, assume_role_run);
 }
 
 /* ---- questions ---- */

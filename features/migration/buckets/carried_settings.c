@@ -5,6 +5,7 @@
 #include "gateway/access/policy/minio_policy.h"
 #include "gateway/access/policy/policy_document.h"
 #include "gateway/access/policy/policy_edition.h"
+#include "gateway/access/policy/policy_written.h"
 #include "gateway/s3/s3_encryption.h"
 #include "gateway/s3/s3_lock.h"
 
@@ -176,7 +177,8 @@ static bool principal_exists(void *data, struct slice name)
 static enum errc policy_adapt(struct carry *carry, struct error *e)
 {
     struct enc adapted = ENC_INIT;
-    const enum errc rc = minio_policy_adapt(carry->text, MINIO_POLICY_EXPORTED, &adapted, NULL, e);
+    enum errc rc = minio_policy_adapt(carry->text, MINIO_POLICY_EXPORTED, &adapted, NULL, e);
+    rc = rc == ERRC_OK ? minio_policy_keep_written(&adapted, carry->text, carry->scope->level, e) : rc;
     if (rc == ERRC_OK && !slice_equal(enc_slice(&adapted), carry->text)) {
         carry->text = text_keep(carry, &adapted);
         problem_add(carry, false, "it is reworded to cover the same actions and resources as in MinIO");
@@ -212,13 +214,17 @@ static void policy_add(struct carry *carry, const struct policy *policy)
 /* All or nothing: without one of its statements, a policy might allow more. */
 static void policy_carry(struct carry *carry)
 {
-    const struct policy_scope scope = {
-        .kind = POLICY_BUCKET, .bucket = carry->scope->bucket, .principal_exists = principal_exists, .data = carry, .is_new = true
-    };
+    const struct policy_scope scope = { .kind = POLICY_BUCKET,
+                                        .bucket = carry->scope->bucket,
+                                        .principal_exists = principal_exists,
+                                        .data = carry,
+                                        .is_new = true,
+                                        .is_adapted = carry->is_minio };
     struct policy *policy = NULL;
     struct error e = ERROR_INIT;
     carry->text = s3_xml_strip(carry->text); /* trailing white space could pass for pins */
-    if ((carry->is_minio && policy_adapt(carry, &e) != ERRC_OK) || policy_parse(carry->text, &scope, &policy, &e) != ERRC_OK) {
+    if ((carry->is_minio && policy_adapt(carry, &e) != ERRC_OK) ||
+        policy_parse(policy_written_strip(carry->text), &scope, &policy, &e) != ERRC_OK) {
         refuse(carry, "Cairn does not accept it, and would apply neither its grants nor its denials: %s", e.text);
     } else if (carry->is_minio && minio_policy_grants_by_name(policy, MINIO_POLICY_EXPORTED)) {
         refuse(carry, "it grants access to named principals, which has no effect in MinIO but would have here");

@@ -21,6 +21,7 @@ struct carry_scope {
     struct storage_classes classes;
     bool blocks_public_policies; /* the owner's account does */
     uint64_t upload_expiry_ms;   /* of a bucket from MinIO; 0: the default */
+    unsigned level;              /* of the cluster */
     policy_principal_find *principal_find;
     bool (*key_is_usable)(void *data, struct slice key_id);
     void *data;

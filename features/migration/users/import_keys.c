@@ -1,6 +1,7 @@
 #include "features/migration/users/import_keys.h"
 
 #include "common/secrets/credentials.h"
+#include "features/identity/store/users_view.h"
 #include "gateway/access/policy/minio_policy.h"
 #include "gateway/auth/auth_sigv4.h"
 #include "gateway/s3/s3_time.h"
@@ -105,7 +106,7 @@ static enum errc policy_read(struct import_step *step, const json_t *entry, stru
         return error_set(e, ERRC_INVALID, "the archive neither has its policy nor says that it inherits its user's");
     }
     struct enc text = ENC_INIT;
-    const enum errc rc = minio_policy_translate(policy, MINIO_POLICY_EXPORTED, &text, NULL, e);
+    const enum errc rc = minio_policy_import(policy, users_view_level(step->set), &text, NULL, e);
     key->policy = import_step_keep(step, enc_slice(&text));
     key->is_strict = true;
     enc_free(&text);

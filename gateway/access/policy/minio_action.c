@@ -9,6 +9,8 @@ static const struct {
     const char *call, *action;
 } calls[] = {
     { "info", "admin:ServerInfo" },
+    { "storageinfo", "admin:StorageInfo" },
+    { "datausageinfo", "admin:DataUsageInfo" },
     { "service", "admin:ServiceRestart" },
     { "trace", "admin:ServerTrace" },
     { "list-users", "admin:ListUsers" },
@@ -46,6 +48,7 @@ static const struct {
     { "set-bucket-quota", "admin:SetBucketQuota" },
     { "export-iam", "admin:ExportIAM" },
     { "site-replication/status", "admin:SiteReplicationInfo" },
+    { "site-replication/info", "admin:SiteReplicationInfo" },
     { "kms/key/status", "admin:KMSKeyStatus" },
     { "key/status", KEY_STATUS },
 };

@@ -1,10 +1,12 @@
 #include "gateway/access/policy/minio_policy.h"
 
+#include "common/base/level.h"
 #include "common/base/mem.h"
 #include "gateway/access/policy/minio_conditions.h"
 #include "gateway/access/policy/policy_document.h"
 #include "gateway/access/policy/policy_names.h"
 #include "gateway/access/policy/policy_review.h"
+#include "gateway/access/policy/policy_written.h"
 #include "gateway/s3/s3_request.h"
 
 #include <stdlib.h>
@@ -254,12 +256,10 @@ static void text_write(const json_t *document, struct enc *text)
 /* NULL after an error. */
 static struct policy *document_parse(const json_t *document, struct enc *text, struct error *e)
 {
-    static const struct policy_scope scope = { .kind = POLICY_IDENTITY, .is_new = true, .is_strict = true, .takes_minio_forms = true };
+    static const struct policy_scope scope = {
+        .kind = POLICY_IDENTITY, .is_new = true, .is_strict = true, .takes_minio_forms = true, .is_adapted = true
+    };
     text_write(document, text);
-    if (text->len > POLICY_TEXT_BYTES_MAX) {
-        (void)error_set(e, ERRC_INVALID, "a policy can have at most %d bytes", POLICY_TEXT_BYTES_MAX);
-        return NULL;
-    }
     struct policy *policy = NULL;
     return policy_parse(enc_slice(text), &scope, &policy, e) == ERRC_OK ? policy : NULL;
 }
@@ -364,6 +364,43 @@ enum errc minio_policy_adapt(struct slice given, enum minio_policy_origin origin
     if (rc == ERRC_OK && minio_policy_equal(enc_slice(text), given)) {
         enc_reset(text);
         enc_raw(text, given.data, given.len);
+    }
+    return rc;
+}
+
+static void compact_write(struct slice text, struct enc *out)
+{
+    json_auto_t *document = json_loadb((const char *)text.data, text.len, 0, NULL);
+    (void)json_dump_callback(document, bytes_append, out, JSON_COMPACT);
+}
+
+enum errc minio_policy_keep_written(struct enc *text, struct slice given, unsigned level, struct error *e)
+{
+    const bool is_unchanged = minio_policy_equal(enc_slice(text), given);
+    if (!is_unchanged && level >= LEVEL_MINIO_TOOLS) {
+        struct enc compact = ENC_INIT;
+        if (given.len > POLICY_TEXT_BYTES_MAX) { /* only its layout makes it so long */
+            compact_write(given, &compact);
+        }
+        policy_written_append(text, compact.len > 0 ? enc_slice(&compact) : given);
+        enc_free(&compact);
+        return ERRC_OK;
+    }
+    if (text->len <= POLICY_TEXT_BYTES_MAX) {
+        return ERRC_OK;
+    }
+    return error_set(e, ERRC_INVALID, "a policy can have at most %d bytes%s", POLICY_TEXT_BYTES_MAX,
+                     is_unchanged ? "" : ", which its adapted form must meet too until every process of the cluster has been upgraded");
+}
+
+enum errc minio_policy_import(const json_t *document, unsigned level, struct enc *text, json_t *notes, struct error *e)
+{
+    enum errc rc = minio_policy_translate(document, MINIO_POLICY_EXPORTED, text, notes, e);
+    if (rc == ERRC_OK) {
+        struct enc given = ENC_INIT;
+        (void)json_dump_callback(document, bytes_append, &given, JSON_COMPACT);
+        rc = minio_policy_keep_written(text, enc_slice(&given), level, e);
+        enc_free(&given);
     }
     return rc;
 }

@@ -30,6 +30,13 @@ MUST_CHECK enum errc minio_policy_translate(const json_t *document, enum minio_p
 /* The same for a text, which stays as it is if it needs no change. */
 MUST_CHECK enum errc minio_policy_adapt(struct slice given, enum minio_policy_origin origin, struct enc *text, json_t *notes,
                                         struct error *e);
+/*
+ * Makes the adapted `text` of `given` ready to be stored at the cluster's `level` (policy_written.h).
+ * Errors  INVALID: it is too long
+ */
+MUST_CHECK enum errc minio_policy_keep_written(struct enc *text, struct slice given, unsigned level, struct error *e);
+/* Both steps, for a document that another store has exported. */
+MUST_CHECK enum errc minio_policy_import(const json_t *document, unsigned level, struct enc *text, json_t *notes, struct error *e);
 /* Whether a bucket policy allows something to a user or an account, which has no effect in MinIO. Cairn's own tools may do so. */
 bool minio_policy_grants_by_name(const struct policy *policy, enum minio_policy_origin origin);
 /* Ignores layout and the order within lists, which differs from one export to the next. */

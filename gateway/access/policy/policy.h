@@ -48,6 +48,7 @@ struct policy_scope {
     struct slice pins; /* name_pin.h. Those of a stored bucket policy are taken from its text */
     bool is_strict; /* policy_edition.h. A stored bucket policy says it by itself */
     bool takes_minio_forms; /* in an identity policy a Principal is ignored, and admin: and kms: actions need no Resource */
+    bool is_adapted;        /* minio_policy.h made the text, and has measured the one that it was given */
 };
 
 /*

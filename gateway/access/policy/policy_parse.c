@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "gateway/access/policy/policy_edition.h"
 #include "gateway/access/policy/policy_parser.h"
+#include "gateway/access/policy/policy_written.h"
 #include "gateway/s3/s3_request.h"
 
 #include <stdio.h>
@@ -280,7 +281,12 @@ enum errc policy_parse(struct slice text, const struct policy_scope *scope, stru
     struct policy_parser parser = { .scope = scope, .error = error };
     const bool is_marked = scope->kind == POLICY_BUCKET && !scope->is_new && policy_mark_take(&text);
     parser.pins = is_marked ? name_pins_take(&text) : scope->pins;
-    if (text.len > POLICY_TEXT_BYTES_MAX) {
+    const bool has_written = policy_written_strip(text).len < text.len;
+    if (has_written && scope->is_new) { /* it would read back as another policy than the one that acts */
+        return refuse(&parser, "Remove the white space after the policy.");
+    }
+    text = policy_written_strip(text);
+    if (text.len > (has_written || scope->is_adapted ? POLICY_ADAPTED_BYTES_MAX : POLICY_TEXT_BYTES_MAX)) {
         return policy_too_large(&parser);
     }
     struct policy *policy = mem_zalloc(sizeof(*policy));

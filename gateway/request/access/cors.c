@@ -66,13 +66,25 @@ static bool allows_every_origin(const struct request *r)
     return request_config(r)->answers_as_minio && r->site == NULL && r->document == NULL && r->document_status == ERRC_OK;
 }
 
-/* The server's list limits a bucket's own rules too. It does not cover websites. */
-static bool server_allows_origin(const struct request *r, struct slice origin)
+/* MinIO's variable wins over its stored setting. The setting is read for each request, so that all gateways agree at once. */
+static bool needs_stored_origins(const struct request *r)
 {
-    if (request_config(r)->cors_origins == NULL || r->site != NULL) {
-        return true;
+    return request_config(r)->answers_as_minio && request_config(r)->cors_origins == NULL && r->site == NULL;
+}
+
+static void origins_ask(struct request *r, request_step *next)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(CORS_ORIGINS_SETTING) };
+    if (needs_stored_origins(r)) {
+        (void)request_query(r, &query, next); /* found again as r->calls */
+    } else {
+        next(r);
     }
-    char *patterns = mem_strdup(request_config(r)->cors_origins), *text = mem_strndup((const char *)origin.data, origin.len);
+}
+
+static bool origins_include(struct slice origins, struct slice origin)
+{
+    char *patterns = mem_strndup((const char *)origins.data, origins.len), *text = mem_strndup((const char *)origin.data, origin.len);
     bool is_listed = false;
     for (char *rest = patterns; rest != NULL && !is_listed;) {
         const char *pattern = strsep(&rest, ", ");
@@ -82,6 +94,17 @@ static bool server_allows_origin(const struct request *r, struct slice origin)
     mem_free(text);
     mem_free(patterns);
     return is_listed;
+}
+
+/* After origins_ask(). The server's list limits a bucket's own rules too. It does not cover websites. */
+static bool server_allows_origin(const struct request *r, struct slice origin)
+{
+    if (needs_stored_origins(r)) {
+        const struct meta_op *op = &r->calls->op;
+        return op->status == ERRC_OK && (op->setting.value.len == 0 || origins_include(op->setting.value, origin));
+    }
+    const char *origins = request_config(r)->cors_origins;
+    return origins == NULL || r->site != NULL || origins_include(slice_str(origins), origin);
 }
 
 /* False: no rule allows it. */
@@ -129,7 +152,7 @@ static struct s3_cors_request wanted_read(const struct request *r)
 
 /* ---- actual requests ---- */
 
-static void actual_loaded(struct request *r)
+static void actual_decide(struct request *r)
 {
     struct s3_cors_request wanted = wanted_read(r);
     (void)allow(r, &wanted, false); /* not allowed: the browser keeps the answer from the page */
@@ -137,6 +160,11 @@ static void actual_loaded(struct request *r)
         request_header_str(r, "Vary", VARY);
     }
     r->cors_next(r);
+}
+
+static void actual_loaded(struct request *r)
+{
+    origins_ask(r, actual_decide);
 }
 
 void cors_then(struct request *r, request_step *next)
@@ -182,7 +210,7 @@ static void refuse_value(struct request *r, const char *header, struct slice val
                       arena_format(&r->scratch, "Invalid %s: %.*s", header, (int)value.len, (const char *)value.data));
 }
 
-static void preflight_loaded(struct request *r)
+static void preflight_decide(struct request *r)
 {
     struct slice method = SLICE_EMPTY;
     bool has_method = s3_header_get(&r->s3, "access-control-request-method", &method);
@@ -191,6 +219,8 @@ static void preflight_loaded(struct request *r)
     method = s3_trim(method);
     if (r->document_status != ERRC_OK) {
         request_fail_errc(r, r->document_status, NULL);
+    } else if (needs_stored_origins(r) && r->calls->op.status != ERRC_OK) {
+        request_fail_errc(r, r->calls->op.status, NULL);
     } else if (r->document == NULL && !allows_every_origin(r)) { /* told before what the request lacks (S3-SURFACE E32) */
         forbid(r, method, "CORSResponse: CORS is not enabled for this bucket.");
     } else if (!has_method) {
@@ -206,6 +236,11 @@ static void preflight_loaded(struct request *r)
     } else {
         forbid(r, method, NULL);
     }
+}
+
+static void preflight_loaded(struct request *r)
+{
+    origins_ask(r, preflight_decide);
 }
 
 void cors_preflight(struct request *r)

@@ -8,6 +8,9 @@
 
 #include "gateway/request/handler_request.h"
 
+/* From LEVEL_MINIO_TOOLS on: what `mc admin config set api cors_allow_origin=` has stored. Empty: any origin. */
+#define CORS_ORIGINS_SETTING "minio-cors-origins"
+
 /* Runs next, after the headers were added that the bucket's rules allow for the request's Origin. Refusals have them too, so that
  * a page can read them. Changes nothing else: a request that no rule allows is answered like any other. */
 void cors_then(struct request *r, request_step *next);

@@ -613,6 +613,7 @@ void upload_body_run(struct request *r, struct object_writer *writer, void (*nex
     }
     if (body->is_chunked) {
         auth_chunked_init(&body->chunked, &r->auth);
+        body->chunked.takes_small_chunks = request_config(r)->is_minio_exact;
     }
     if (body->feed != NULL && chunks_suit_feed(r)) {
         auth_chunked_defer(&body->chunked, hash_feed_chunks(body->feed));

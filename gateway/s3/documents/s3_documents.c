@@ -33,14 +33,24 @@ static enum s3_error prefixes_check(const struct s3_xml_node *parent, struct s3_
     return S3_ERROR_NONE;
 }
 
+enum s3_error s3_document_check_new(struct arena *arena, struct s3_xml_node *root, const struct s3_document *document,
+                                    struct s3_error_info *err)
+{
+    enum s3_error code = s3_xml_check(root, document->rule, err);
+    if (code == S3_ERROR_NONE && document->check != NULL) {
+        code = document->check(arena, root, err);
+    }
+    if (code == S3_ERROR_NONE) {
+        code = prefixes_check(root, err);
+    }
+    return code == S3_ERROR_NONE && document->check_new != NULL ? document->check_new(arena, root, err) : code;
+}
+
 enum s3_error s3_document_read_new(struct arena *arena, struct slice body, size_t bytes_max, const struct s3_document *document,
                                    struct s3_xml_node **ret, struct s3_error_info *err)
 {
-    enum s3_error code = s3_document_read(arena, body, bytes_max, document, ret, err);
-    if (code == S3_ERROR_NONE) {
-        code = prefixes_check(*ret, err);
-    }
-    return code == S3_ERROR_NONE && document->check_new != NULL ? document->check_new(arena, *ret, err) : code;
+    const enum s3_error code = s3_xml_tree_read(arena, body, bytes_max, ret, err);
+    return code == S3_ERROR_NONE ? s3_document_check_new(arena, *ret, document, err) : code;
 }
 
 /* ---- tagging ---- */

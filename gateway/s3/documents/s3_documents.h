@@ -44,11 +44,16 @@ MUST_CHECK enum s3_error s3_document_read(struct arena *arena, struct slice body
 MUST_CHECK enum s3_error s3_document_read_new(struct arena *arena, struct slice body, size_t bytes_max,
                                               const struct s3_document *document, struct s3_xml_node **ret,
                                               struct s3_error_info *err);
+/* The second half of it. */
+MUST_CHECK enum s3_error s3_document_check_new(struct arena *arena, struct s3_xml_node *root, const struct s3_document *document,
+                                               struct s3_error_info *err);
 /* 1-64 of A-Za-z0-9-_. */
 bool s3_configuration_id_valid(struct slice id);
 
 /* Of a lifecycle configuration: the first class of a transition that is neither one of S3's for that nor of `own`. Empty: none. */
 struct storage_classes;
 struct slice s3_lifecycle_unknown_class(const struct s3_xml_node *root, const struct storage_classes *own);
+/* Gives an empty Filter to each rule that has neither a Filter nor a Prefix, as MinIO reads it. False: the arena is full. */
+MUST_CHECK bool s3_lifecycle_filters_add(struct arena *arena, struct s3_xml_node *root);
 
 #endif

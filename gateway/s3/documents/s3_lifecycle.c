@@ -57,6 +57,7 @@ static const struct s3_xml_rule rule_fields[] = {
     GROUP("NoncurrentVersionExpiration", 1, old_expiration_fields),
     GROUP("NoncurrentVersionTransition", S3_XML_MANY, old_transition_fields),
     GROUP("AbortIncompleteMultipartUpload", 1, abort_fields),
+    S3_XML_REFUSED("DelMarkerExpiration", "use NoncurrentVersionExpiration with ExpiredObjectDeleteMarker."),
     S3_XML_RULES_END
 };
 static const struct s3_xml_rule lifecycle_rules[] = {
@@ -119,6 +120,22 @@ static enum s3_error filter_check(struct arena *arena, const struct s3_xml_node 
         code = s3_tags_read(arena, all != NULL ? all : filter, &tags, &count, err);
     }
     return code == S3_ERROR_NONE ? s3_tags_check(tags, count, S3_OBJECT_TAGS_MAX, S3_ERROR_INVALID_REQUEST, err) : code;
+}
+
+bool s3_lifecycle_filters_add(struct arena *arena, struct s3_xml_node *root)
+{
+    for (struct s3_xml_node *rule = s3_xml_child(root, "Rule"); rule != NULL; rule = s3_xml_again(rule)) {
+        if (rule->child == NULL || has(rule, "Filter") || has(rule, "Prefix")) {
+            continue;
+        }
+        struct s3_xml_node *filter = arena_zalloc(arena, sizeof(*filter));
+        if (filter == NULL) {
+            return false;
+        }
+        *filter = (struct s3_xml_node){ .name = "Filter", .next = rule->child };
+        rule->child = filter;
+    }
+    return true;
 }
 
 /* Uploads have no tags and no size yet, delete markers never have. */

@@ -91,7 +91,7 @@ static unsigned scope_read(struct bucket_plan *plan, struct carry_scope *scope, 
         return server_fail(e, 500, "the list of targets or of storage classes cannot be read");
     }
     const struct meta_query block = { .type = META_QRY_SETTING, .name = access_block_setting(&call.arena, slice_str(plan->owner)) };
-    if (meta_call_query(process, &call, &block, e) != ERRC_OK) {
+    if (meta_level_read(process, &scope->level, e) != ERRC_OK || meta_call_query(process, &call, &block, e) != ERRC_OK) {
         return 503;
     }
     scope->blocks_public_policies = call.op.setting.outcome == META_OK && public_access_block_parse(call.op.setting.value).block_policy;

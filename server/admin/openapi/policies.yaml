@@ -15,6 +15,7 @@ routes:
     returns:
       name: string
       policy: PolicyDocument
+      as_written?: PolicyDocument -- What was sent, if it was adapted to keep MinIO's meaning.
       revision: Revision
   POST policies:
     summary: Stores a managed policy or, with a user, group or role, an inline one.
@@ -22,6 +23,7 @@ routes:
       (include): PolicyBinding
       policy: string -- The document.
       minio_forms?: boolean -- Accept forms that only MinIO allows.
+      minio_meaning?: boolean -- The policy was written for MinIO, and is adapted to keep its meaning.
       if_revision?: Revision
     returns:
       (include): PolicyBinding

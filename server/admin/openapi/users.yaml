@@ -53,6 +53,7 @@ routes:
     returns:
       (include): AccessKey
       policy?: PolicyDocument | null
+      as_written?: PolicyDocument -- What was sent, if it was adapted to keep MinIO's meaning.
   POST keys:
     summary: Creates an access key.
     body: KeyRequest
@@ -147,6 +148,7 @@ types:
     exact_case?: boolean -- Answer 404 if the stored name differs in case.
   KeyDetails:
     key_policy?: string | null -- A policy document as a string. Null removes it.
+    minio_meaning?: boolean -- The policy was written for MinIO, and is adapted to keep its meaning.
     key_name?, description?: string
     expires_at?: time | null -- Null removes the expiry.
   KeyChoice:

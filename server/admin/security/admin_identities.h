@@ -8,6 +8,10 @@
 
 /* admin_policy.c. 200, or 400: it is no policy of that kind, or names somebody who is not there. */
 unsigned identity_policy_check(struct users_change *change, enum policy_kind kind, struct slice text);
+/* Checks the identity policy in that member of the body, and adapts it if the body asks for that. *ret_text may lie in change->list. */
+unsigned identity_policy_take(struct users_change *change, const char *member, struct slice *ret_text);
+/* Adds "as_written" if the stored policy was adapted. Returns `json`. */
+json_t *identity_written_add(json_t *json, struct slice stored);
 /* The policies that the body names as "policy" and "boundary", for a new user or role. */
 unsigned identity_policies_give(struct users_change *change);
 /* admin_account.c. By its owner's name, its number, or root. NULL: there is none. */

@@ -3,6 +3,7 @@
 #include "common/base/duration.h"
 #include "features/identity/store/key_use.h"
 #include "features/identity/store/users_change.h"
+#include "gateway/access/policy/policy_written.h"
 #include "gateway/auth/auth_sigv4.h"
 #include "gateway/s3/s3_time.h"
 #include "server/admin/admin_api.h"
@@ -57,10 +58,10 @@ static unsigned details_take(struct users_change *change, struct identity_key *k
                              LABEL_BYTES_MAX, DESCRIPTION_BYTES_MAX);
     }
     if (policy != NULL) { /* null takes it away; an empty text is a mistake, and must not give more */
-        key->policy = slice_str(identity_body_text(change->query, "key_policy"));
-        key->is_strict = key->policy.len > 0;
+        key->policy = SLICE_EMPTY;
+        key->is_strict = !json_is_null(policy);
     }
-    const unsigned status = policy != NULL && !json_is_null(policy) ? identity_policy_check(change, POLICY_IDENTITY, key->policy) : 200;
+    const unsigned status = policy != NULL && !json_is_null(policy) ? identity_policy_take(change, "key_policy", &key->policy) : 200;
     return status == 200 ? end_take(change, key) : status;
 }
 
@@ -120,7 +121,8 @@ static unsigned key_repeat(struct users_change *change, const struct identity_ke
     if (key->disabled) {
         return server_fail(change->e, 409, "this access key already exists, and is disabled: adding it again does not enable it");
     }
-    change->same = auth_text_equal(key->secret_key, wanted.secret_key) && slice_equal(key->policy, wanted.policy) &&
+    change->same = auth_text_equal(key->secret_key, wanted.secret_key) &&
+                   slice_equal(policy_written_strip(key->policy), policy_written_strip(wanted.policy)) &&
                    key->expires_ms == wanted.expires_ms && slice_equal(key->label, wanted.label) &&
                    slice_equal(key->description, wanted.description);
     if (!change->same) {
@@ -255,6 +257,7 @@ static json_t *key_show(const struct admin_query *query, struct identity_set *se
     json_t *json = json_incref(json_array_get(keys, index));
     json_decref(keys);
     (void)json_object_set_new(json, "policy", policy.len > 0 ? json_loadb((const char *)policy.data, policy.len, 0, NULL) : json_null());
+    (void)identity_written_add(json, policy);
     *ret_status = identity_use_add(query->server, identity_term_key(slice_str(access_key)), json, e) == ERRC_OK ? 200 : 503;
     return json;
 }

@@ -251,6 +251,19 @@ static bool region_check(struct verb *verb)
            kms_fail(&verb->fault, KMS_INVALID, "--region must be a name like eu-west-1");
 }
 
+/* Machines that start together ask for the same alias. The key of the one that loses is of no use to anybody. */
+static bool new_key_name(struct verb *verb, const char *alias)
+{
+    if (action_run(verb, "CreateAlias", json_pack("{s:s,s:s}", "AliasName", alias, "TargetKeyId", verb->id))) {
+        return true;
+    }
+    if (verb->fault.trouble == KMS_EXISTS) {
+        struct verb cleanup = *verb;
+        (void)action_run(&cleanup, "ScheduleKeyDeletion", json_pack("{s:s}", "KeyId", verb->id)); /* otherwise it stays, unused */
+    }
+    return false;
+}
+
 unsigned admin_kms_key_create(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct verb verb;
@@ -266,9 +279,9 @@ unsigned admin_kms_key_create(const struct admin_query *query, json_t **ret_json
     (void)((alias == NULL || alias_is_there(&verb, alias, &is_taken)) &&
            (!is_taken || kms_fail(&verb.fault, KMS_EXISTS, "there is a key called %s already: see 'cairn kms key list'", alias)) &&
            region_check(&verb) && service_check(&verb) &&
-           action_run(&verb, "CreateKey", json_pack("{s:s*,s:s*}", "Description", text_given(query, "description"), "Policy", text_given(query, "policy"))) &&
-           (alias == NULL || action_run(&verb, "CreateAlias", json_pack("{s:s,s:s}", "AliasName", alias, "TargetKeyId", verb.id))) &&
-           key_show(&verb, verb.id, ret_json));
+           action_run(&verb, "CreateKey",
+                      json_pack("{s:s*,s:s*}", "Description", text_given(query, "description"), "Policy", text_given(query, "policy"))) &&
+           (alias == NULL || new_key_name(&verb, alias)) && key_show(&verb, verb.id, ret_json));
     mem_free(alias);
     return admin_kms_fail(&verb.fault, e);
 }

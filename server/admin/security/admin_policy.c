@@ -3,8 +3,10 @@
  */
 #include "common/base/level.h"
 #include "features/identity/store/users_change.h"
+#include "gateway/access/policy/minio_policy.h"
 #include "gateway/access/policy/policy.h"
 #include "gateway/access/policy/policy_review.h"
+#include "gateway/access/policy/policy_written.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/buckets/limit_verbs.h"
 #include "server/admin/security/admin_identities.h"
@@ -76,6 +78,16 @@ unsigned admin_policies(const struct admin_query *query, json_t **ret_json, stru
     return identity_show_run(query, policies_show, ret_json, e);
 }
 
+json_t *identity_written_add(json_t *json, struct slice stored)
+{
+    struct enc written = ENC_INIT;
+    if (policy_written_read(stored, &written)) {
+        (void)json_object_set_new(json, "as_written", json_loadb((const char *)written.data, written.len, 0, NULL));
+    }
+    enc_free(&written);
+    return json;
+}
+
 /* `name` is a policy's, or with `key` (user/NAME, group/NAME or role/NAME) one of that holder's own. */
 static json_t *policy_show(const struct admin_query *query, struct identity_set *set, unsigned *ret_status, struct error *e)
 {
@@ -98,7 +110,8 @@ static json_t *policy_show(const struct admin_query *query, struct identity_set 
         *ret_status = identity_fail(e, 404, "there is no such policy: see 'cairn policy list', and 'cairn user show' for inline policies");
         return NULL;
     }
-    return admin_revision_add(json_pack("{s:o,s:o}", "name", identity_text_json(name), "policy", document), text);
+    json_t *json = json_pack("{s:o,s:o}", "name", identity_text_json(name), "policy", document);
+    return admin_revision_add(identity_written_add(json, text), text);
 }
 
 unsigned admin_policy_show(const struct admin_query *query, json_t **ret_json, struct error *e)
@@ -113,16 +126,17 @@ static bool principal_exists(void *data, struct slice name)
     return identity_account(data, ACCOUNT_BY_PRINCIPAL, name) != NULL;
 }
 
-unsigned identity_policy_check(struct users_change *change, enum policy_kind kind, struct slice text)
+static unsigned text_check(struct users_change *change, enum policy_kind kind, struct slice text, bool is_adapted)
 {
+    const bool wants_minio_forms = kind == POLICY_IDENTITY && json_is_true(json_object_get(change->query->body, "minio_forms"));
     const struct policy_scope scope = { .kind = kind,
                                         .principal_exists = principal_exists,
                                         .data = change->set,
                                         .is_new = true,
-                                        .takes_minio_forms =
-                                            kind == POLICY_IDENTITY && json_is_true(json_object_get(change->query->body, "minio_forms")) };
+                                        .takes_minio_forms = is_adapted || wants_minio_forms,
+                                        .is_adapted = is_adapted };
     struct policy *policy = NULL;
-    if (text.len > POLICY_TEXT_BYTES_MAX) {
+    if (!is_adapted && text.len > POLICY_TEXT_BYTES_MAX) {
         return identity_fail(change->e, 400, "a policy can have at most %d bytes", POLICY_TEXT_BYTES_MAX);
     }
     if (policy_parse(text, &scope, &policy, change->e) != ERRC_OK) {
@@ -138,6 +152,34 @@ unsigned identity_policy_check(struct users_change *change, enum policy_kind kin
     return is_newer ? http_status_of(
                           service_level_check(change->process, "policies with unknown actions or in MinIO's forms", LEVEL_MINIO, change->e))
                     : 200;
+}
+
+unsigned identity_policy_check(struct users_change *change, enum policy_kind kind, struct slice text)
+{
+    return text_check(change, kind, text, false);
+}
+
+unsigned identity_policy_take(struct users_change *change, const char *member, struct slice *ret_text)
+{
+    const struct slice given = slice_str(identity_body_text(change->query, member));
+    *ret_text = given;
+    if (!json_is_true(json_object_get(change->query->body, "minio_meaning"))) {
+        return text_check(change, POLICY_IDENTITY, given, false);
+    }
+    struct enc *text = &change->list;
+    enc_reset(text);
+    if (minio_policy_adapt(given, MINIO_POLICY_SENT, text, NULL, change->e) != ERRC_OK) {
+        return 400;
+    }
+    const unsigned status = text_check(change, POLICY_IDENTITY, enc_slice(text), true);
+    if (status != 200) {
+        return status;
+    }
+    if (minio_policy_keep_written(text, given, users_view_level(change->set), change->e) != ERRC_OK) {
+        return 400;
+    }
+    *ret_text = enc_slice(text);
+    return 200;
 }
 
 static unsigned inline_put(struct users_change *change, struct identity_document document)
@@ -175,8 +217,8 @@ static void version_replace(struct users_change *change)
 static unsigned put_decide(struct users_change *change)
 {
     const char *name = identity_body_text(change->query, "name");
-    struct slice text = slice_str(identity_body_text(change->query, "policy"));
-    unsigned status = identity_policy_check(change, POLICY_IDENTITY, text);
+    struct slice text;
+    unsigned status = identity_policy_take(change, "policy", &text);
     if (status != 200) {
         return status;
     }

@@ -139,7 +139,9 @@ static enum errc policy_plan(struct bucket *bucket, struct error *e)
     const json_t *wanted = json_object_get(bucket->wanted, "policy");
     char *text = NULL, *target = mem_format("/%s?policy", bucket->plan->name);
     bool has_one = bucket->there != NULL && !apply_same(apply_text(bucket->there, "policy"), "none");
-    const struct s3_question question = { .method = "GET", .target = target };
+    const struct s3_question question = {
+        .method = "GET", .target = target, .header_name = "user-agent", .header_value = POLICY_WRITTEN_AGENT
+    };
     enum errc rc = wanted != NULL && has_one ? apply_s3_ask(bucket->plan->apply, &question, &text, e) : ERRC_OK;
     json_t *there = text != NULL ? json_loads(text, 0, NULL) : NULL;
     if (rc == ERRC_OK && wanted != NULL && (json_is_null(wanted) ? has_one : !json_equal(there, wanted))) {

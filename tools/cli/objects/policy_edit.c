@@ -1,6 +1,7 @@
 #include "tools/cli/objects/policy_edit.h"
 
 #include "common/base/revision.h"
+#include "features/remote/s3_client.h"
 #include "tools/cli/objects/grant_statement.h"
 
 #include <stdlib.h>
@@ -23,6 +24,7 @@ static enum errc policy_get(struct s3_session *session, struct stored_policy *po
     struct s3_call request;
     struct slice revision = slice_str("none");
     s3_call_for_setting(&request, "GET", policy->bucket, "policy");
+    s3_call_header(&request, "user-agent", slice_str(POLICY_WRITTEN_AGENT));
     if (s3_session_run(session, &request, e) == ERRC_OK) {
         policy->document = json_loadb((const char *)request.answer.data, request.answer.len, JSON_REJECT_DUPLICATES, NULL);
         revision = s3_call_answer_header(&request, "x-cairn-revision");
