@@ -13,7 +13,7 @@ static int largest_first(const void *left, const void *right)
 }
 
 /* A stripe needs different disks, so one that is much larger than the others cannot be filled. */
-static uint64_t disk_room_of_scheme(uint64_t *rooms, size_t count, unsigned k, unsigned m)
+uint64_t disk_room_of_scheme(uint64_t *rooms, size_t count, unsigned k, unsigned m)
 {
     ASSERT(k + m > 0);
     uint64_t rest = 0;

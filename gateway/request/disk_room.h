@@ -11,5 +11,7 @@
  * The map does not know file systems, so directories that share one each count with all of its space.
  */
 MUST_CHECK bool disk_room_of_map(struct cluster_map *map, unsigned k, unsigned m, uint8_t medium, uint64_t *ret_bytes);
+/* For the scheme k+m on disks that each have this many bytes left. Sorts `rooms`. */
+uint64_t disk_room_of_scheme(uint64_t *rooms, size_t count, unsigned k, unsigned m);
 
 #endif

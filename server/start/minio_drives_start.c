@@ -13,6 +13,7 @@
 #include "features/migration/disks/disk_identities.h"
 #include "features/migration/disks/disk_listing.h"
 #include "features/migration/disks/disk_source.h"
+#include "features/migration/disks/drive_lockout.h"
 #include "features/migration/disks/minio_check.h"
 #include "features/migration/disks/system_file.h"
 #include "features/migration/users/import_run.h"
@@ -90,6 +91,7 @@ enum errc server_step_minio_drives(struct server *server, struct error *e)
 void server_minio_drives_close(struct server *server)
 {
     if (server->minio_source != NULL) {
+        disk_source_end(server->minio_source);
         minio_drives_close(server->minio_source->drives);
         mem_free(server->minio_source);
         server->minio_source = NULL;
@@ -204,6 +206,14 @@ static void tiers_note(const struct drive_view *view, json_t *record)
     enc_free(&tiers);
 }
 
+/* The drives know of freeing too, in case the metadata was restored from an older backup. */
+static void record_adopt(const struct drive_view *view, struct minio_drives *drives, const json_t *record)
+{
+    atomic_store(&drives->known_write_ns, (uint64_t)json_integer_value(json_object_get(record, "last_write_ns")));
+    atomic_store(&drives->is_being_freed,
+                 json_is_true(json_object_get(record, "is_being_freed")) || drive_state_read(view).has_moved_format);
+}
+
 static enum errc import_run(struct server *server, struct error *e)
 {
     DRIVE_VIEW(view, server->minio_source->drives);
@@ -211,6 +221,7 @@ static enum errc import_run(struct server *server, struct error *e)
     json_auto_t *buckets = json_array();
     json_auto_t *record = json_pack("{s:s,s:I,s:i,s:[]}", "deployment", view.drives->deployment, "last_write_ns",
                                     (json_int_t)drive_view_last_write_ns(&view), "skipped_count", 0, "skipped");
+    record_adopt(&view, server->minio_source->drives, record);
     const bool has_users = drives_check(&view, &archive, e) == ERRC_OK && identities_import(server, &archive, record, e) == ERRC_OK;
     iam_archive_close(&archive);
     if (!has_users || disk_buckets_list(&view, buckets, e) != ERRC_OK || remote_add(server, e) != ERRC_OK) {
@@ -245,6 +256,8 @@ enum errc server_step_minio_import(struct server *server, struct error *e)
         server_minio_drives_close(server);
         return ERRC_OK;
     }
+    DRIVE_VIEW(view, server->minio_source->drives);
+    record_adopt(&view, server->minio_source->drives, record);
     remote_pool_attach(server->context.sources, &server->minio_source->local);
     return deployment != NULL ? ERRC_OK : import_run(server, e);
 }

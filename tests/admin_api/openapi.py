@@ -17,7 +17,7 @@ from tests.harness.server_world import Up, World, equal, has, run_cases, true
 from tests.runner import admin_responses, catalog
 
 VALIDATOR = "openapi-spec-validator==0.9.0"
-# Routes that need a lost disk, a lost machine or several voters, and the suites that call them successfully.
+# Routes that need a lost disk, a lost machine, several voters or MinIO's drives, and the suites that call them successfully.
 ELSEWHERE = {
     "POST disks/replace": "disks",
     "POST machines/remove": "console_cluster",
@@ -26,6 +26,7 @@ ELSEWHERE = {
     "POST master-key/split": "master_key",
     "POST metadata/promote": "master_key",
     "POST metadata/remove": "master_key",
+    "POST migrations/reclaim": "minio_freeing",
     "POST recovery/check": "site_roles",
 }
 

@@ -9,6 +9,7 @@ struct copier *copier_create(const struct copier_config *config)
 {
     struct copier *copier = mem_zalloc(sizeof(*copier));
     copier->config = *config;
+    (void)pthread_mutex_init(&copier->room.lock, NULL);
     return copier;
 }
 
@@ -18,6 +19,7 @@ void copier_destroy(struct copier *copier)
         executor_destroy(copier->reaper);
     }
     block_cipher_destroy(copier->config.cipher);
+    (void)pthread_mutex_destroy(&copier->room.lock);
     mem_free(copier);
 }
 

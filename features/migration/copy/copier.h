@@ -16,6 +16,8 @@ struct copier_config {
     struct data_store *store;
     struct account_source accounts;
     struct block_cipher *cipher; /* of version ids; the copier takes it */
+    unsigned (*current_mirror_count)(struct service_context *process);            /* of a single server's metadata; 0: one is behind */
+    uint64_t (*dead_bytes)(struct service_context *process, struct disk_id disk); /* of one of its disks, which compaction can free */
 };
 
 struct copier *copier_create(const struct copier_config *config);

@@ -2,6 +2,7 @@
 
 #include "features/jobs/own_object.h"
 #include "features/remote/http/backoff.h"
+#include "features/remote/pool/local_source.h"
 #include "features/remote/remote_answer.h"
 
 #define NS_PER_MS       UINT64_C(1000000)
@@ -154,6 +155,7 @@ static enum errc lane_prepare(struct copy_lane *lane)
     if (lane_connect(lane) != ERRC_OK) {
         return lane->error.code == ERRC_FORMAT ? ERRC_INVALID : ERRC_TIMEOUT;
     }
+    lane->local = remote_local_source(lane->source);
     if (lane->crew != NULL) {
         remote_persist(lane->source);
         remote_throttle(lane->source, lane->only_lists ? 0 : atomic_load(&lane->crew->process_count));

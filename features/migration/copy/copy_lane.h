@@ -20,7 +20,17 @@
 #include "features/migration/source/source_object.h"
 #include "gateway/s3/s3_encryption.h"
 
+/* Of import_room.c, in bytes of objects. */
+struct room_ledger {
+    pthread_mutex_t lock;
+    unsigned holder_count;
+    uint64_t claimed_bytes;
+    uint64_t left_bytes, until_ns; /* by the last measurement, */
+    bool frees;                    /* which was for such a job */
+};
+
 struct copier {
+    struct room_ledger room;
     struct copier_config config;
     struct executor *reaper; /* waits for the threads of walks that have ended; NULL until there is one */
     _Atomic uint64_t pulls, waiting_jobs;
@@ -57,6 +67,7 @@ struct copy_lane {
 
     struct lane_bucket bucket; /* this and the next one are valid within a step */
     struct remote *source;
+    const struct local_source *local; /* as of the last step; NULL: the source is a service */
     struct error error;
     bool has_ended;    /* the migration */
     bool has_advanced; /* the step has stored something that the next attempt keeps */

@@ -4,6 +4,7 @@
 #include "features/migration/copy/version_check.h"
 #include "features/migration/copy/version_compare.h"
 #include "features/migration/copy/version_copy.h"
+#include "features/remote/pool/local_source.h"
 #include "features/remote/remote_answer.h"
 #include "gateway/s3/version_id.h"
 
@@ -82,7 +83,7 @@ static enum errc row_prune(struct copy_lane *lane, void *data)
     bool exists;
     ASSERT(pruning->row->is_imported);
     enum errc rc = original_find(lane, pruning, &exists);
-    if (rc != ERRC_OK || exists) {
+    if (rc != ERRC_OK || exists || remote_is_being_freed(lane->source)) { /* in this order, because freeing may just have begun */
         return rc;
     }
     const struct meta_command command = {

@@ -48,7 +48,7 @@ static void unmatched_rows_list(struct key_work *work)
 {
     for (size_t i = 0; i < work->match.row_count; i++) {
         const struct meta_row *row = &work->match.rows[i].row;
-        if (work->match.rows[i].is_matched) {
+        if (work->match.rows[i].is_matched || (row->is_imported && key_work_source_is_freed(work))) {
             continue;
         }
         if (row->is_imported) {

@@ -1,5 +1,7 @@
 #include "features/migration/copy/key_work.h"
 
+#include "features/migration/copy/import_room.h"
+#include "features/remote/pool/local_source.h"
 #include "gateway/s3/version_id.h"
 
 #define ROUNDS_MAX 3
@@ -35,6 +37,32 @@ void key_work_fail(struct key_work *work, const struct remote_entry *entry, enum
     key_work_note(work, entry, copy_lane_result(rc), work->lane->error.text);
 }
 
+bool key_work_source_is_freed(const struct key_work *work)
+{
+    const struct local_source *local = work->lane->local;
+    return local != NULL && local->is_being_freed(local);
+}
+
+/* Of a job whose source is on this server's own disks. */
+static void import_round(struct key_work *work)
+{
+    struct room_claim claim = { .match = &work->match, .frees = work->order->frees };
+    const enum errc rc = copy_lane_persist(work->lane, import_room_claim, &claim);
+    if (rc != ERRC_OK) {
+        key_work_fail(work, NULL, rc);
+        return;
+    }
+    if (!claim.is_held) {
+        key_work_note(work, NULL, ROW_NO_ROOM, "its versions together are larger than the free room: add disks or delete objects");
+        return;
+    }
+    key_copy_round(work);
+    if (work->order->frees) {
+        key_free_round(work);
+    }
+    import_room_release(work->lane, &claim);
+}
+
 static void round_run(struct key_work *work)
 {
     job_findings_clear(&work->findings);
@@ -45,6 +73,8 @@ static void round_run(struct key_work *work)
         key_work_fail(work, NULL, rc);
     } else if (work->order->verifies) {
         key_verify_round(work);
+    } else if (work->lane->local != NULL && work->lane->crew != NULL) {
+        import_round(work);
     } else {
         key_copy_round(work);
     }

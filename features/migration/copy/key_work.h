@@ -15,6 +15,7 @@ struct key_order {
     bool verifies, compares_bytes;
     bool refreshes; /* the attributes of versions that are here already */
     bool prunes;    /* copies whose original is gone */
+    bool frees, accepts_weaker; /* MIGRATION_FREE, MIGRATION_FREE_WEAKER */
 };
 
 /* The caller sets the first four, and zeroes the rest. */
@@ -35,6 +36,10 @@ void key_work_run(struct key_work *work);
 /* ---- for key_copy.c and key_verify.c, which each make one round ---- */
 void key_copy_round(struct key_work *work);
 void key_verify_round(struct key_work *work);
+void key_free_round(struct key_work *work);                  /* key_free.c: after a round of copying */
+MUST_CHECK enum errc key_free_check(struct copy_lane *lane); /* TIMEOUT: no key may be freed for now */
+/* The source's listing no longer tells whether a copy's original was deleted there. */
+bool key_work_source_is_freed(const struct key_work *work);
 
 void key_work_note(struct key_work *work, const struct remote_entry *entry, enum job_result result, const char *reason);
 void key_work_note_row(struct key_work *work, const struct meta_row *row, enum job_result result, const char *reason);

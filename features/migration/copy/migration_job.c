@@ -94,6 +94,8 @@ static struct key_order order_of(const struct job_head *head)
     return (struct key_order){ .bucket = head->source.bucket,
                                .verifies = head->kind == JOB_MIGRATE_VERIFY,
                                .refreshes = true,
+                               .frees = (head->number & MIGRATION_FREE) != 0,
+                               .accepts_weaker = (head->number & MIGRATION_FREE_WEAKER) != 0,
                                .compares_bytes = (head->number & MIGRATION_VERIFY_BYTES) != 0,
                                .prunes = (head->number & MIGRATION_PRUNE) != 0 };
 }

@@ -8,6 +8,8 @@
 
 #define MIGRATION_VERIFY_BYTES 1u /* in head.number: the contents are compared too */
 #define MIGRATION_PRUNE        2u /* likewise: copies whose original was deleted at the source are removed */
+#define MIGRATION_FREE         4u /* likewise: the originals on MinIO's drives are deleted once they are safe here */
+#define MIGRATION_FREE_WEAKER  8u /* likewise: even if the copy has less parity, or there is no sum to prove it by */
 
 extern const struct job_kind migration_job, migration_verify_job;
 

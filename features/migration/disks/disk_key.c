@@ -63,6 +63,12 @@ static enum errc drive_read(struct key_reading *reading, unsigned drive, struct 
 {
     int fd = -1;
     enum errc rc = file_open(reading->view, reading->key, drive, XL_META_NAME, &fd);
+    if (rc != ERRC_OK && atomic_load(&reading->view->drives->is_being_freed) &&
+        file_open(reading->view, reading->key, drive, DISK_KEY_FREED_NAME, &fd) == ERRC_OK) {
+        (void)close(fd);
+        reading->key->has_marker = true;
+        return ERRC_OK;
+    }
     if (rc == ERRC_NOT_FOUND) {
         rc = file_open(reading->view, reading->key, drive, "xl.json", &fd); /* of releases before June 2020 */
         if (rc != ERRC_OK) {
@@ -111,7 +117,7 @@ static enum errc set_read(struct key_reading *reading, const struct minio_set *s
     }
     votes.votes = (void *)reading->votes.data;
     votes.vote_count = reading->votes.len / sizeof(*votes.votes);
-    if (version_quorum_judge(&votes, &reading->key->agreed)) {
+    if (reading->key->has_marker || version_quorum_judge(&votes, &reading->key->agreed)) {
         return ERRC_OK;
     }
     if (lacks_drive && reading->flaw.code != ERRC_FORMAT) {
@@ -150,7 +156,7 @@ enum errc disk_key_read(const struct drive_view *view, struct slice bucket, stru
     }
     enc_free(&reading.versions);
     enc_free(&reading.votes);
-    if (rc == ERRC_OK) {
+    if (rc == ERRC_OK && !ret->has_marker) {
         ret->versions = (const void *)ret->agreed.data;
         ret->version_count = version_quorum_order((void *)ret->agreed.data, ret->agreed.len / sizeof(*ret->versions));
     }
@@ -210,7 +216,8 @@ bool disk_key_shard_open(const struct drive_view *view, const struct disk_key *k
         file_open(view, key, drive, name, ret_fd) == ERRC_OK) {
         return true;
     }
-    if (version->part_count != 1 || file_open(view, key, drive, XL_META_NAME, ret_fd) != ERRC_OK) {
+    if (version->part_count != 1 || (file_open(view, key, drive, XL_META_NAME, ret_fd) != ERRC_OK &&
+                                     file_open(view, key, drive, DISK_KEY_FREED_NAME, ret_fd) != ERRC_OK)) {
         return false;
     }
     if (inline_find(*ret_fd, version, ret_offset)) {

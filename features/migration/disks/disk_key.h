@@ -8,12 +8,14 @@
 
 #define DISK_KEY_BYTES_MAX     1024
 #define DISK_KEY_FOLDER_SUFFIX "__XLDIR__" /* in place of the slash at the end of a key */
+#define DISK_KEY_FREED_NAME    XL_META_NAME ".cairn-freed"
 
 struct disk_key {
     struct slice bucket, name;
     struct slice folder;                   /* below the bucket, with its file xl.meta */
     const struct agreed_version *versions; /* the newest first */
     size_t version_count;                  /* 0: the key does not exist */
+    bool has_marker;                       /* it is being freed, and so does not exist (key_removal.h) */
     struct arena arena;
     struct enc agreed;
 };

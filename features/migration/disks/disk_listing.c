@@ -2,6 +2,7 @@
 
 #include "common/base/for_each.h"
 #include "features/migration/disks/disk_object.h"
+#include "features/migration/disks/key_removal.h"
 #include "features/migration/disks/key_walk.h"
 #include "features/remote/remote_answer.h"
 
@@ -193,6 +194,9 @@ static enum errc on_name(struct key_walk *walk, struct slice name, struct error 
     DISK_KEY(key);
     struct error cause = ERROR_INIT;
     enum errc rc = disk_key_read(walk->view, walk->bucket, name, NULL, &key, &cause);
+    if (rc == ERRC_OK && key.has_marker && writer->is_job && key_removal_run(walk->view, &key, &cause) != ERRC_OK) {
+        return ERRC_OK; /* a crash has interrupted its freeing, and the next job tries again */
+    }
     if (rc == ERRC_UNAVAILABLE && !writer->is_job) {
         return error_set(e, rc, "a key cannot be listed, because %s", cause.text);
     }

@@ -2,7 +2,10 @@
 
 #include "common/base/for_each.h"
 #include "common/base/mem.h"
+#include "features/migration/disks/disk_freeing.h"
 #include "features/migration/disks/disk_listing.h"
+#include "features/migration/disks/drive_watch.h"
+#include "features/migration/disks/key_removal.h"
 #include "features/migration/disks/object_answer.h"
 #include "features/migration/disks/system_file.h"
 
@@ -10,6 +13,7 @@ struct local_download {
     struct drive_view view;
     struct disk_key key;
     struct disk_object object;
+    atomic_uint *reader_count;
 };
 
 /* ---- buckets ---- */
@@ -122,10 +126,11 @@ static void download_end(struct local_download *download)
     disk_object_end(&download->object);
     disk_key_end(&download->key);
     drive_view_close(&download->view);
+    (void)atomic_fetch_sub(download->reader_count, 1);
     mem_free(download);
 }
 
-static const struct minio_drives *drives_of(const struct local_source *local)
+static struct minio_drives *drives_of(const struct local_source *local)
 {
     return ((const struct disk_source *)(const void *)local)->drives;
 }
@@ -142,6 +147,8 @@ static void on_call(const struct local_source *local, struct s3_call *call, stru
         return;
     }
     struct local_download *download = mem_zalloc(sizeof(*download));
+    download->reader_count = &drives_of(local)->reader_counts[key_removal_reader_slot(request.bucket, request.key)];
+    (void)atomic_fetch_add(download->reader_count, 1);
     drive_view_open(drives_of(local), &download->view);
     if (request_answer(download, &request)) {
         *ret_download = download;
@@ -162,8 +169,37 @@ static enum errc on_read(struct local_download *download, struct slice *ret_byte
     return disk_object_read(&download->object, ret_bytes, e);
 }
 
+static bool on_is_being_freed(const struct local_source *local)
+{
+    return atomic_load(&drives_of(local)->is_being_freed);
+}
+
+static enum errc on_freeing_check(const struct local_source *local, struct error *e)
+{
+    DRIVE_VIEW(view, drives_of(local));
+    return disk_freeing_check(&view, e);
+}
+
+static enum errc on_key_free(const struct local_source *local, const struct local_freeing *freeing, struct error *e)
+{
+    DRIVE_VIEW(view, drives_of(local));
+    return disk_freeing_run(&view, freeing, e);
+}
+
+void disk_source_end(struct disk_source *source)
+{
+    drive_watch_destroy(source->watch);
+}
+
 void disk_source_init(struct disk_source *source, struct minio_drives *drives)
 {
-    *source = (struct disk_source){ .local = { .answer = on_call, .list = on_list, .read = on_read, .download_end = download_end },
-                                    .drives = drives };
+    *source = (struct disk_source){ .local = { .answer = on_call,
+                                               .list = on_list,
+                                               .read = on_read,
+                                               .download_end = download_end,
+                                               .is_being_freed = on_is_being_freed,
+                                               .freeing_check = on_freeing_check,
+                                               .key_free = on_key_free },
+                                    .drives = drives,
+                                    .watch = drive_watch_create(drives) };
 }

@@ -8,8 +8,10 @@
 struct disk_source {
     struct local_source local;
     struct minio_drives *drives; /* borrowed */
+    struct drive_watch *watch;
 };
 
 void disk_source_init(struct disk_source *source, struct minio_drives *drives);
+void disk_source_end(struct disk_source *source);
 
 #endif

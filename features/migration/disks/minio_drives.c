@@ -108,9 +108,9 @@ static bool format_read(int root, struct enc *ret_text)
 {
     int fd = root;
     struct stat stat;
-    if (path_open(root, &fd, slice_str(MINIO_FORMAT_PATH), false) != ERRC_OK) {
+    if (path_open(root, &fd, slice_str(MINIO_MOVED_FORMAT_PATH), false) != ERRC_OK) {
         fd = root;
-        if (path_open(root, &fd, slice_str(MINIO_MOVED_FORMAT_PATH), false) != ERRC_OK) {
+        if (path_open(root, &fd, slice_str(MINIO_FORMAT_PATH), false) != ERRC_OK) {
             return false;
         }
     }

@@ -9,12 +9,15 @@
 
 #include "features/migration/disks/xl_meta.h"
 
+#include <stdatomic.h>
+
 #define MINIO_SYSTEM_FOLDER     ".minio.sys"
 #define MINIO_FORMAT_PATH       MINIO_SYSTEM_FOLDER "/format.json"
 #define MINIO_MOVED_FORMAT_PATH MINIO_FORMAT_PATH ".cairn" /* where it is once MinIO must not start any more */
 #define MINIO_DRIVES_MAX        256
 #define MINIO_MASTER_KEY_BYTES  32
 #define MINIO_KEY_NAME_BYTES    256
+#define MINIO_READER_SLOTS      4096
 
 struct folder_cache;
 
@@ -32,6 +35,10 @@ struct minio_drives {
     bool has_master_key;           /* the caller sets both: MINIO_KMS_SECRET_KEY */
     uint8_t master_key[MINIO_MASTER_KEY_BYTES];
     struct folder_cache *folders;
+    /* The server sets these two from its record of the import. */
+    atomic_bool is_being_freed;                    /* so a key that is absent may have been there */
+    _Atomic uint64_t known_write_ns;               /* drive_view_last_write_ns() when the import began */
+    atomic_uint reader_counts[MINIO_READER_SLOTS]; /* key_removal.h */
 };
 
 /* The drives that are there at one moment. */

@@ -7,6 +7,7 @@
 #include "features/migration/live/served_key.h"
 #include "features/migration/live/source_rows.h"
 #include "features/migration/source/source_object.h"
+#include "features/remote/pool/local_source.h"
 #include "gateway/request/handler_request.h"
 
 static struct source_request request_of(const struct live_order *live)
@@ -178,15 +179,11 @@ static enum errc version_describe(struct live_order *live, const struct source_o
     return description_send(&(struct description){ live, object, reply }, e);
 }
 
-enum errc live_object_answer(struct live_order *live, struct error *e)
+static enum errc source_answer(struct live_order *live, struct error *e)
 {
     struct source_object object = { .is_marker = false };
     struct meta_object_reply reply = { .bucket = live->step.bucket };
-    enum errc rc = live_step_connect(&live->step, e);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    rc = version_find(live, &object, &reply, e);
+    enum errc rc = version_find(live, &object, &reply, e);
     if (rc != ERRC_OK) {
         return rc;
     }
@@ -202,4 +199,28 @@ enum errc live_object_answer(struct live_order *live, struct error *e)
         return rc;
     }
     return live->order->work == MIGRATION_PULL ? version_pull(live, e) : version_describe(live, &object, reply, e);
+}
+
+/* A key arrives before its original is freed. So if it still has not arrived, the source has answered for the whole key. */
+static enum errc arrival_prefer(struct live_order *live, enum errc source_rc, struct error *e)
+{
+    META_CALL(call);
+    const enum errc rc = meta_call_query(live->step.lane->process, &call, &live->query, e);
+    if (rc != ERRC_OK || call.op.object.outcome == META_NOT_ARRIVED) {
+        return rc != ERRC_OK ? rc : source_rc;
+    }
+    error_clear(e);
+    enc_reset(&live->order->reply);
+    enc_raw(&live->order->reply, call.op.call.reply.data, call.op.call.reply.len);
+    return ERRC_OK;
+}
+
+enum errc live_object_answer(struct live_order *live, struct error *e)
+{
+    enum errc rc = live_step_connect(&live->step, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    rc = source_answer(live, e);
+    return remote_is_being_freed(live->step.source) ? arrival_prefer(live, rc, e) : rc;
 }

@@ -407,6 +407,17 @@ static const struct local_source *local_find(const struct remote *remote, struct
     return local;
 }
 
+const struct local_source *remote_local_source(const struct remote *remote)
+{
+    return is_local(remote) ? atomic_load(&remote->pool->local) : NULL;
+}
+
+bool remote_is_being_freed(const struct remote *remote)
+{
+    const struct local_source *local = remote_local_source(remote);
+    return local != NULL && local->is_being_freed(local);
+}
+
 static void local_download_end(struct remote *remote)
 {
     if (remote->local_download != NULL) {

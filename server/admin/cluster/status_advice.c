@@ -343,7 +343,13 @@ static void https_advise(const struct advice *advice)
 static void migrations_advise(const struct advice *advice)
 {
     const json_t *migrations = json_object_get(advice->status, "migrations"), *troubled = json_object_get(migrations, "troubled");
-    const long long count = number_of(migrations, "buckets");
+    const json_t *import = json_object_get(migrations, "minio_drives");
+    const long long count = number_of(migrations, "buckets") - number_of(import, "buckets");
+    const json_t *import_notices = json_object_get(import, "notices");
+    const bool comes_first = number_of(import, "buckets") > 0; /* the short status shows one notice, and nobody has asked for this import */
+    for (size_t i = 0; i < json_array_size(import_notices); i++) {
+        (void)json_array_insert(advice->notices, comes_first ? i : json_array_size(advice->notices), json_array_get(import_notices, i));
+    }
     if (count > 0) {
         advise(advice->notices, "migrating", "cairn migrate status", "%lld %s migrating. Keep the source running until the finish.", count,
                count == 1 ? "bucket is" : "buckets are");

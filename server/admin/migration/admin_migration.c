@@ -1,4 +1,4 @@
-/* The routes that act on a migration that has started: pause, resume, verify, finish and abandon. */
+/* The routes that act on a migration that has started: pause, resume, verify, reclaim, finish and abandon. */
 #include "common/base/revision.h"
 #include "features/identity/store/users_change.h"
 #include "features/migration/buckets/held_rules.h"
@@ -8,6 +8,8 @@
 #include "features/service/job_call.h"
 #include "server/admin/buckets/admin_site.h"
 #include "server/admin/migration/migration_jobs.h"
+#include "server/admin/migration/minio_import.h"
+#include "server/admin/migration/minio_reclaim.h"
 #include "server/admin/migration/report_place.h"
 #include "server/server.h"
 
@@ -103,6 +105,18 @@ unsigned admin_migration_verify(const struct admin_query *query, json_t **ret_js
     return action_run(query, verify_begin, ret_json, e);
 }
 
+/* ---- reclaim ---- */
+
+static unsigned reclaim(const struct admin_query *query, struct migration_view *view, struct error *e)
+{
+    return view->record.phase == META_MIGRATION_LIVE ? minio_reclaim_begin(query, view, e) : state_refuse(view, e);
+}
+
+unsigned admin_migration_reclaim(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return action_run(query, reclaim, ret_json, e);
+}
+
 /* ---- finish and abandon ---- */
 
 /* A finish that was refused or interrupted at its last step has left the rules enabled, so abandoning must disable them. */
@@ -183,6 +197,10 @@ static unsigned finish(const struct admin_query *query, struct migration_view *v
     if (view->record.phase != META_MIGRATION_LIVE || (view->state != MIGRATION_VERIFIED && !flag_of(query, "force"))) {
         return state_refuse(view, e);
     }
+    const unsigned status = flag_of(query, "force") ? 200 : minio_import_comparison_check(view, e);
+    if (status != 200) {
+        return status;
+    }
     const bool count_is_higher = view->verify != NULL && (view->verify->job.head.number & PROOF_COUNT_IS_HIGHER) != 0;
     if (count_is_higher && !flag_of(query, "force") && !flag_of(query, "accept_count")) {
         return server_fail(e, 409,
@@ -211,6 +229,11 @@ static unsigned abandon(const struct admin_query *query, struct migration_view *
     }
     if (view->state == MIGRATION_FINISHED) {
         return state_refuse(view, e);
+    }
+    if (!flag_of(query, "force") && minio_import_is_being_freed(view)) {
+        return server_fail(e, 409,
+                           "clients would no longer see what has not arrived, and MinIO cannot start to serve it. This bucket has the "
+                           "only copy of what was freed, so it must not be deleted to start again. Confirm with --force");
     }
     if (!flag_of(query, "force")) {
         return server_fail(e, 409,

@@ -6,6 +6,7 @@
 #include "server/admin/buckets/remote_guard.h"
 #include "server/admin/migration/bucket_plan.h"
 #include "server/admin/migration/migration_jobs.h"
+#include "server/admin/migration/minio_import.h"
 #include "server/admin/migration/report_place.h"
 #include "server/server.h"
 
@@ -180,6 +181,9 @@ static unsigned repeated_start(struct start *start, struct error *e)
     struct migration_view *view = &start->plan.here;
     if (view->state == MIGRATION_FINISHED) {
         return 200;
+    }
+    if (start->order.prunes && minio_import_is_being_freed(view)) {
+        return server_fail(e, 409, "--prune would delete the copies of the files that 'cairn migrate reclaim' has freed");
     }
     if (migration_job_serves(view->copy, &start->order) && !migration_job_is_open(view->verify)) {
         return migration_jobs_pause(view, start->order.is_paused, e);

@@ -77,7 +77,8 @@ unsigned migration_jobs_verification_forget(struct migration_view *view, struct 
 
 static uint64_t flags_of(const struct migration_job_order *order)
 {
-    return (order->prunes ? MIGRATION_PRUNE : 0) | (order->compares_bytes ? MIGRATION_VERIFY_BYTES : 0);
+    return (order->prunes ? MIGRATION_PRUNE : 0) | (order->compares_bytes ? MIGRATION_VERIFY_BYTES : 0) |
+           (order->frees ? MIGRATION_FREE : 0) | (order->accepts_weaker ? MIGRATION_FREE_WEAKER : 0);
 }
 
 bool migration_job_serves(const struct admin_job_view *job, const struct migration_job_order *order)

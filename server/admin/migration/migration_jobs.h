@@ -8,7 +8,7 @@
 
 struct migration_job_order {
     enum job_kind_number kind;
-    bool is_paused, prunes, compares_bytes;
+    bool is_paused, prunes, compares_bytes, frees, accepts_weaker;
     struct job_place report;
 };
 

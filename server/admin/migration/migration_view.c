@@ -4,9 +4,12 @@
 #include "features/identity/store/users_change.h"
 #include "features/migration/copy/migration_job.h"
 #include "features/migration/copy/migration_proof.h"
+#include "features/remote/pool/local_source.h"
 #include "features/service/json_set.h"
+#include "features/service/json_setting.h"
 #include "gateway/s3/s3_name.h"
 #include "server/admin/migration/migration_jobs.h"
+#include "server/admin/migration/minio_import.h"
 #include "server/admin/migration/source_tiers.h"
 #include "server/server.h"
 
@@ -150,6 +153,9 @@ static json_t *trouble_json(enum migration_state state, const json_t *job)
         return json_sprintf("%lld %s from the source%s", failed, failed == 1 ? "version differs" : "versions differ",
                             has_extra ? "; 'cairn migrate start --prune' deletes those that it no longer has" : "");
     case MIGRATION_INCOMPLETE:
+        if (failed > 0 && failed == json_integer_value(json_object_get(json_object_get(job, "failures"), "weaker"))) {
+            return json_sprintf("everything was copied, but MinIO's files of %lld %s were kept", failed, failed == 1 ? "key" : "keys");
+        }
         return failed > 0 ? json_sprintf("%lld %s could not be copied", failed, failed == 1 ? "version" : "versions")
                           : json_string("no complete copy is on record, so the start has to be repeated");
     case MIGRATION_COPYING:
@@ -185,6 +191,9 @@ static json_t *proof_json(const struct migration_view *view, bool is_verify_newe
         (void)json_object_set_new(proof, "count_is_higher", json_boolean((view->verify->job.head.number & PROOF_COUNT_IS_HIGHER) != 0));
     } else {
         statement_add(proof, false, "that the copy is complete: no comparison without differences is on record");
+    }
+    if (minio_import_is_being_freed(view)) {
+        statement_add(proof, false, "keys whose files have been freed: each was compared byte by byte before that, and cannot be again");
     }
     if (has_left_out_locks(&view->notes) && !view->bucket.lock.enabled) {
         statement_add(proof, false, "retention and legal holds: after --without lock, locked versions may have arrived without them");
@@ -233,6 +242,7 @@ struct walk {
     unsigned (*visit)(struct walk *walk, struct migration_view *view, struct error *e);
     json_t *json;
     uint64_t cursor_ms; /* of a standby site */
+    struct import_tally *tally;
 };
 
 static unsigned bucket_visit(struct walk *walk, const struct meta_bucket *bucket, struct error *e)
@@ -262,6 +272,26 @@ static unsigned walk_run(struct walk *walk, struct error *e)
     return http_status_of(pages.status);
 }
 
+static unsigned tally_add(struct walk *walk, struct migration_view *view, struct error *e)
+{
+    (void)e;
+    minio_import_tally_add(walk->tally, view);
+    return 200;
+}
+
+/* Adds "minio_drives" if the store began on them. */
+static enum errc import_add(struct server *server, json_t *json, struct error *e)
+{
+    struct import_tally tally = { .open_count = 0 };
+    struct walk walk = { server, slice_str(LOCAL_SOURCE_REMOTE), .includes_ended = server->minio_source != NULL, .visit = tally_add,
+                         .tally = &tally };
+    json_auto_t *record = json_setting_get(&server->context, SETTING_MINIO_DRIVES, e);
+    if (record == NULL || json_object_size(record) == 0) {
+        return record != NULL ? ERRC_OK : ERRC_UNAVAILABLE;
+    }
+    return walk_run(&walk, e) == 200 ? minio_import_status_add(server, record, &tally, json, e) : ERRC_UNAVAILABLE;
+}
+
 static unsigned row_add(struct walk *walk, struct migration_view *view, struct error *e)
 {
     (void)e;
@@ -283,6 +313,10 @@ unsigned admin_migrations(const struct admin_query *query, json_t **ret_json, st
                          .includes_ended = true,
                          .visit = row_add,
                          .json = *ret_json };
+    const bool shows_import = walk.after.len == 0 && (walk.remote.len == 0 || slice_equal_str(walk.remote, LOCAL_SOURCE_REMOTE));
+    if (shows_import && import_add(query->server, *ret_json, e) != ERRC_OK) {
+        return 503;
+    }
     return walk.after.len <= BUCKET_NAME_BYTES_MAX ? walk_run(&walk, e) : server_fail(e, 400, "'after' must be a bucket's name");
 }
 
@@ -310,7 +344,7 @@ enum errc migrations_status_add(struct server *server, json_t *status, struct er
     if (rc != ERRC_OK || remotes.op.setting.value.len == 0) {
         return rc;
     }
-    return walk_run(&walk, e) == 200 ? ERRC_OK : ERRC_UNAVAILABLE;
+    return walk_run(&walk, e) == 200 ? import_add(server, walk.json, e) : ERRC_UNAVAILABLE;
 }
 
 static unsigned verification_forget(struct walk *walk, struct migration_view *view, struct error *e)

@@ -9,6 +9,7 @@ routes:
     returns:
       migrations: Migration[]
       next: Cursor | null
+      minio_drives?: MinioImport -- On the first page.
   GET migrations/source:
     summary: Lists the names of a source's buckets.
     query:
@@ -68,6 +69,14 @@ routes:
     returns: ChangedMigration
     errors:
       409: Without `force`, the state must be `verified`, and every key that was read from the source must have arrived.
+  POST migrations/reclaim:
+    summary: Makes MinIO unable to start on its drives, and repeats the copy so that it frees their files.
+    body:
+      (include): MigrationChoice
+      force?: boolean -- Required the first time.
+      accept_weaker?: boolean -- Also frees versions whose copy has less parity, or that have no checksum or usable ETag.
+      accept_writes?: boolean -- Goes on although MinIO has written since the import began.
+    returns: ChangedMigration
   POST migrations/abandon:
     summary: Abandons a migration.
     body:
@@ -80,6 +89,24 @@ types:
     remote, bucket: string
   MigrationState: enum(preparing, copying, paused, incomplete, copied, verifying, differs, verified, finished, abandoned) -- See
     docs/reference/from-minio.md.
+  MinioImport:
+    (about): Of a server that began on MinIO's drives, until it has finished the import and has started without them.
+    buckets: integer -- That have not finished.
+    needed_bytes: integer -- Of the objects that the copies have yet to go through.
+    is_counted: boolean -- If not, more is needed.
+    room_bytes: integer | null -- The bytes of objects that the import may still write.
+    fits: boolean
+    is_freeing: boolean -- Whether `cairn migrate reclaim` has ever been accepted.
+    missing_drives: integer | null -- Null if no bucket is open, or the drives do not answer.
+    minio_has_written: boolean | null -- Since the import began. Null likewise.
+    next: string | null -- The next command.
+    notices: MinioImportNotice[]
+    skipped: MinioImportSkip[] -- Up to 20 of the users and settings that the first start left out.
+    skipped_count: integer
+  MinioImportNotice:
+    id, text, command: string
+  MinioImportSkip:
+    kind, name, reason: string
   MigrationSummary:
     bucket, remote: string
     state: MigrationState

@@ -210,6 +210,7 @@ types:
     migrations:
       buckets: integer -- How many are migrating.
       troubled: MigrationSummary[] -- Up to 20.
+      minio_drives?: MinioImport
     tiers: Tier[]
     restores_lack_space: boolean -- Whether the restore of an archived object is waiting for local space.
 

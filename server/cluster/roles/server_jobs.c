@@ -169,6 +169,18 @@ static void start_there(void *data)
     }
 }
 
+static unsigned current_mirror_count(struct service_context *process)
+{
+    struct voter_status status;
+    voter_status(server_of(process)->voter, &status);
+    return status.replicas_behind == 0 ? status.replicas_wanted : 0;
+}
+
+static uint64_t dead_bytes(struct service_context *process, struct disk_id disk)
+{
+    return node_disk_dead_bytes(server_of(process)->node, disk);
+}
+
 struct server_jobs *server_jobs_start(struct server *server)
 {
     struct server_jobs *jobs = mem_zalloc(sizeof(*jobs));
@@ -176,7 +188,9 @@ struct server_jobs *server_jobs_start(struct server *server)
     server->context.copier = copier_create(&(const struct copier_config){ .process = &server->context,
                                                                           .store = &server->store,
                                                                           .accounts = { account_find, accounts_refresh, server, NULL },
-                                                                          .cipher = server_version_cipher(server) });
+                                                                          .cipher = server_version_cipher(server),
+                                                                          .current_mirror_count = current_mirror_count,
+                                                                          .dead_bytes = dead_bytes });
     wait_run(server->completions, start_there, jobs);
     return jobs;
 }

@@ -259,6 +259,21 @@ static void proof_print(const json_t *rows, const json_t *unmigrated, const json
     tiers_print(rows);
 }
 
+static void import_print(const json_t *import)
+{
+    const json_t *notices = json_object_get(import, "notices"), *skipped = json_object_get(import, "skipped");
+    for (size_t i = 0; i < json_array_size(notices); i++) {
+        (void)puts(format_text(json_array_get(notices, i), "text"));
+    }
+    for (size_t i = 0; i < json_array_size(skipped); i++) {
+        const json_t *item = json_array_get(skipped, i);
+        (void)printf("  %s %s: %s\n", format_text(item, "kind"), format_text(item, "name"), format_text(item, "reason"));
+    }
+    if (format_number(import, "skipped_count") > (long long)json_array_size(skipped)) {
+        (void)puts("  The log of the first start has the others, as minio_import_skipped.");
+    }
+}
+
 void migrate_format_list(const json_t *answer)
 {
     const json_t *rows = json_object_get(answer, "migrations");
@@ -278,7 +293,13 @@ void migrate_format_list(const json_t *answer)
     if (json_object_get(answer, "unmigrated") != NULL) {
         proof_print(rows, json_object_get(answer, "unmigrated"), json_object_get(answer, "unproved"));
     }
-    next_step_print(rows);
+    const json_t *import = json_object_get(answer, "minio_drives");
+    import_print(import);
+    if (has_text(import, "next") && strstr(format_text(import, "next"), "migrate start") == NULL) { /* the rows tell more about a start */
+        (void)printf("Next: %s\n", format_text(import, "next"));
+    } else {
+        next_step_print(rows);
+    }
 }
 
 void migrate_format_progress(const json_t *migrations)

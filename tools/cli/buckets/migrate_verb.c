@@ -23,6 +23,7 @@ struct migrate {
     json_t *rows;  /* the latest answer for each bucket */
     json_t *unmigrated; /* names of the source's other buckets, or JSON's null if it did not list them; NULL: it was not asked */
     json_t *unproved;   /* names of the source's other buckets that have a migration, but no finished and proved one */
+    json_t *import;     /* how the import from MinIO's drives stood when the rows were last listed; NULL: there is none */
 };
 
 static bool fail(const struct error *e)
@@ -78,6 +79,8 @@ static enum errc rows_read(struct migrate *m, struct error *e)
     enum errc rc = migrations_fetch(m, &answer, e);
     if (rc == ERRC_OK) {
         rc = rows_choose(m, json_object_get(answer, "migrations"), e);
+        json_decref(m->import);
+        m->import = json_incref(json_object_get(answer, "minio_drives"));
         json_decref(answer);
     }
     return rc;
@@ -145,6 +148,8 @@ static bool post_one(struct migrate *m, const char *route, json_t *name)
 static bool post_all(struct migrate *m, const char *route)
 {
     (void)json_array_clear(m->rows);
+    json_decref(m->import); /* the requests outdate it */
+    m->import = NULL;
     for (size_t i = 0; i < json_array_size(m->names); i++) {
         if (!post_one(m, route, json_array_get(m->names, i))) {
             return false;
@@ -172,7 +177,8 @@ static size_t rows_count(const struct migrate *m, bool (*matches)(const json_t *
 
 static bool rows_print(const struct migrate *m)
 {
-    json_t *answer = json_pack("{s:O,s:O*,s:O*}", "migrations", m->rows, "unmigrated", m->unmigrated, "unproved", m->unproved);
+    json_t *answer = json_pack("{s:O,s:O*,s:O*,s:O*}", "migrations", m->rows, "unmigrated", m->unmigrated, "unproved", m->unproved,
+                               "minio_drives", m->import);
     return admin_answer_print(m->call, answer, migrate_format_list) == 0;
 }
 
@@ -392,6 +398,14 @@ static bool finish_run(struct migrate *m)
     return source_is_covered(m, needs_source, !is_forced) && post_all(m, ROUTES "/finish") && rows_print(m);
 }
 
+static bool reclaim_run(struct migrate *m)
+{
+    flag_set(m, "force", command_has(m->call, "--force"));
+    flag_set(m, "accept_weaker", command_has(m->call, "--accept-weaker"));
+    flag_set(m, "accept_writes", command_has(m->call, "--accept-writes"));
+    return migrations_choose(m) && post_all(m, ROUTES "/reclaim") && outcome_print(m);
+}
+
 static bool abandon_run(struct migrate *m)
 {
     flag_set(m, "force", command_has(m->call, "--force"));
@@ -441,8 +455,8 @@ int migrate_command(const struct command_call *call)
     static const struct {
         const char *action;
         bool (*run)(struct migrate *m);
-    } actions[] = { { "start", start_run },   { "status", status_run }, { "pause", state_run },    { "resume", state_run },
-                    { "verify", verify_run }, { "finish", finish_run }, { "abandon", abandon_run } };
+    } actions[] = { { "start", start_run },   { "status", status_run }, { "pause", state_run },     { "resume", state_run },
+                    { "verify", verify_run }, { "finish", finish_run }, { "abandon", abandon_run }, { "reclaim", reclaim_run } };
     if (command_has(call, "--paused") && command_has(call, "--wait")) {
         return admin_syntax_fail(call, "--paused and --wait cannot be combined");
     }
@@ -450,7 +464,7 @@ int migrate_command(const struct command_call *call)
     if (body == NULL) {
         return admin_syntax_fail(call, "the arguments must be UTF-8, and --report must have the form s3://BUCKET/PREFIX");
     }
-    struct migrate m = { call, json_array(), body, json_array(), NULL, NULL };
+    struct migrate m = { call, json_array(), body, json_array(), NULL, NULL, NULL };
     bool has_succeeded = false;
     for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
         if (command_is(call, actions[i].action)) {
@@ -462,5 +476,6 @@ int migrate_command(const struct command_call *call)
     json_decref(m.rows);
     json_decref(m.unmigrated);
     json_decref(m.unproved);
+    json_decref(m.import);
     return has_succeeded ? 0 : EXIT_FAILED;
 }

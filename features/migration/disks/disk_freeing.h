@@ -1,0 +1,14 @@
+/* disk_freeing - what MinIO's drives themselves must show before a key's files are freed. Blocks. Thread: any. */
+#ifndef FEATURES_MIGRATION_DISKS_DISK_FREEING_H
+#define FEATURES_MIGRATION_DISKS_DISK_FREEING_H
+
+#include "features/migration/disks/drive_lockout.h"
+#include "features/remote/pool/local_source.h"
+
+bool disk_freeing_sees_writes(const struct minio_drives *drives, const struct drive_state *state); /* since the import began */
+/* TIMEOUT: nothing may be freed for now, and the text has the remedy. */
+MUST_CHECK enum errc disk_freeing_check(const struct drive_view *view, struct error *e);
+/* As local_source.key_free. */
+MUST_CHECK enum errc disk_freeing_run(const struct drive_view *view, const struct local_freeing *freeing, struct error *e);
+
+#endif
