@@ -7,6 +7,7 @@
 #   wire    requests signed wrongly (tests/clients/client_auth_matrix.py)
 #   rig     one round of tests/machines/machine_chaos.py with closed storage ports (needs root)
 #   source  one case of tests/migration/verification.py
+#   drives  one case of tests/migration/minio_freeing.py
 # Where the way that the patch names does not find it, the others are tried until one does.
 #   PLANTED_ONLY=LIST   names of defects (all)
 #   PLANTED_BY=LIST     ways to be tried (all)
@@ -16,7 +17,7 @@
 # Exit status: 0 if every defect is found by something; 2 if a test fails without one, since it can say nothing then.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
-ways=${PLANTED_BY:-sim unit crash chaos wire rig source}
+ways=${PLANTED_BY:-sim unit crash chaos wire rig source drives}
 patches=tests/sim/planted
 unset CAIRN_BINARY # the copy's own
 # Some defects show in few seeds, so a range that CI happens to choose could miss them.
@@ -36,6 +37,7 @@ run_crash() { timeout 900 tests/durability/run_durability.py --kill-rounds 5 kil
 run_chaos() { TMPDIR=$work timeout 600 tests/chaos/run_chaos.py --seconds 20 --graves 0 --seed 4; }
 run_rig() { TMPDIR=$work timeout 900 tests/machines/machine_chaos.py --seconds 1 --seed 1 --layout 2,2,2 --fault all-ports; }
 run_source() { MIGRATION_SEED=1 TMPDIR=$work timeout 600 tests/migration/verification.py "$1"; }
+run_drives() { TMPDIR=$work timeout 600 tests/migration/minio_freeing.py "$1"; }
 run_wire() { timeout 600 tests/clients/run_clients.py auth_matrix; }
 
 # What the output says of the first thing that went wrong.
@@ -88,7 +90,7 @@ judge() { # NAME: prints its row, and fails if nothing finds it
     row="| ${name//_/ } |" seen=no
     for way in $order; do
         cell="-"
-        if [ "$way" != unit ] && [ "$way" != source ]; then
+        if [ "$way" != unit ] && [ "$way" != source ] && [ "$way" != drives ]; then
             try "$name" "$way"
         elif [ -n "${program:-}" ] && [ "$way" = "$first" ]; then
             try "$name" "$way" "$program"

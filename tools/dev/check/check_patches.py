@@ -6,7 +6,7 @@ import subprocess
 
 from tools.dev.check import tree
 
-FOUND_BY = re.compile(r"\S.*\nFound by: (?:sim|crash|chaos|wire|rig|source \w+|unit (\w+))\n\n(?:diff --git|---) a/")
+FOUND_BY = re.compile(r"\S.*\nFound by: (?:sim|crash|chaos|wire|rig|source \w+|drives \w+|unit (\w+))\n\n(?:diff --git|---) a/")
 REMEDY = "make the same change to the code of today, and put `git diff -U1` of it below the patch's first lines"
 
 
