@@ -73,6 +73,9 @@ bench-recovery: ## the metadata backup's cost and size, a restore of 10 million 
 bench-migration: build ## cairn migrate beside mc mirror and rclone, and its memory at two bucket sizes (ARGS=--help)
 	@tests/bench/migration_bench.py $(ARGS)
 
+bench-minio-drives: build ## a start on a million of MinIO's objects, and the import's rate beside one over S3 (ARGS=--help)
+	@tests/bench/minio_drives_bench.py $(ARGS)
+
 bench-node: ## the start of a disk with 300,000 segments, and the shares of a node's two network loops
 	@tools/dev/build.sh release cairn node_scale_test
 	@tests/scale/large_nodes.py a_disk_with_300000_segments_opens_few two_loops_share_a_gateways_traffic
