@@ -128,7 +128,7 @@ static enum errc dir_add(struct export_dirs *dirs, const char *argument, bool is
 
 enum errc export_dirs_open(char *const *patterns, unsigned count, struct export_dirs *ret, struct error *e)
 {
-    char *arguments[EXPORT_DIRS_MAX];
+    char *arguments[EXPORT_DIRS_MAX] = { NULL };
     unsigned argument_count = 0;
     for (unsigned i = 0; i < count && e->code == ERRC_OK; i++) {
         unsigned added = 0;
