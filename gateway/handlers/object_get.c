@@ -342,9 +342,29 @@ static bool get_transformed(struct request *r, struct get_state *state)
     return object_transform(r, &source);
 }
 
+static bool has_overrides(const struct s3_overrides *overrides)
+{
+    return overrides->content_type.len > 0 || overrides->content_language.len > 0 || overrides->expires.len > 0 ||
+           overrides->cache_control.len > 0 || overrides->content_disposition.len > 0 || overrides->content_encoding.len > 0;
+}
+
+/* A link with them can make a browser run a public object as HTML, so a bucket accepts that only if it follows MinIO. */
+static enum s3_error overrides_check(struct request *r, const struct get_state *state, bool follows_minio)
+{
+    if (r->auth.principal->kind != PRINCIPAL_ANONYMOUS || !has_overrides(&state->overrides) ||
+        (follows_minio && request_config(r)->is_minio_exact && r->site == NULL)) {
+        return S3_ERROR_NONE;
+    }
+    return s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "Request specific response headers cannot be used for anonymous GET requests.");
+}
+
 static void get_opened(struct request *r)
 {
     struct get_state *state = r->state;
+    if (overrides_check(r, state, (state->reply.bucket.documents & META_DOC_BIT(META_DOC_MINIO_ACCESS)) != 0) != S3_ERROR_NONE) {
+        request_fail(r);
+        return;
+    }
     if (!request_seal_unpack(r, &state->stream.seal, &state->reply)) {
         return;
     }
@@ -484,12 +504,6 @@ static void get_ask(struct request *r, struct get_state *state)
     (void)request_query(r, &query, get_asked); /* found again as r->calls */
 }
 
-static bool has_overrides(const struct s3_overrides *overrides)
-{
-    return overrides->content_type.len > 0 || overrides->content_language.len > 0 || overrides->expires.len > 0 ||
-           overrides->cache_control.len > 0 || overrides->content_disposition.len > 0 || overrides->content_encoding.len > 0;
-}
-
 static enum s3_error get_read_head(struct request *r, struct get_state *state)
 {
     if (s3_headers_unsupported(&r->s3, &r->err) != S3_ERROR_NONE || request_seal_read(r, &state->stream.seal, false) != S3_ERROR_NONE ||
@@ -497,9 +511,8 @@ static enum s3_error get_read_head(struct request *r, struct get_state *state)
         s3_overrides_read(&r->s3, &state->overrides, &r->err) != S3_ERROR_NONE) {
         return r->err.code;
     }
-    const bool is_lenient = request_config(r)->is_minio_exact && r->site == NULL;
-    if (r->auth.principal->kind == PRINCIPAL_ANONYMOUS && !is_lenient && has_overrides(&state->overrides)) {
-        return s3_fail(&r->err, S3_ERROR_INVALID_REQUEST, "Request specific response headers cannot be used for anonymous GET requests.");
+    if (overrides_check(r, state, true) != S3_ERROR_NONE) { /* the bucket is not known yet: get_opened() checks again */
+        return r->err.code;
     }
     if (!s3_value_get(&r->s3, "range", &state->range_text)) {
         state->range_text = SLICE_EMPTY;

@@ -135,6 +135,16 @@ def policies_are_measured_as_written(world):
     equal(side.send(ROOT, "PUT", "/bucket", "policy", json.dumps(large, indent=1)).code, "MalformedPolicy", "a longer text")
 
 
+def download_links_follow_the_bucket(world):
+    side = exact(world)
+    side.must("PUT", "/bucket/page", body="text")
+    side.must("PUT", "/bucket", "policy", json.dumps(policy_of(statement("Allow", "GetObject", "bucket/*", Principal="*"))))
+    for access, status in (("minio", 200), ("aws", 400)):
+        side.store.ask("compat", "set", "bucket", "--access", access)
+        equal([side.send(ANONYMOUS, "GET", "/bucket/page", query).status for query in ("", "response-content-type=text%2Fhtml")],
+              [200, status], f"with --access {access}")
+
+
 def migrations_keep_text_and_meaning(world):
     old, side = Side(Minio(world)), Side(Target(world, "--compat", "minio-exact"))
     versioned_bucket(old)
@@ -306,6 +316,7 @@ def other_commands_name_their_equivalent(world):
 
 CASES = (other_admin_versions_get_426, policies_read_back_and_act_as_adapted, cairns_own_interfaces_show_what_is_evaluated,
          a_policy_cannot_claim_another_text, policies_are_measured_as_written, migrations_keep_text_and_meaning,
+         download_links_follow_the_bucket,
          ansible_applies_a_bucket_policy_once, errors_and_fields_are_minios, minios_alert_fires_in_an_outage,
          the_static_key_is_a_kms_key_once, a_standby_with_a_static_key_follows,
          commands_of_start_scripts_act, other_commands_name_their_equivalent)
