@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "gateway/access/name_pin.h"
 #include "gateway/access/policy/policy_edition.h"
+#include "gateway/access/policy/policy_written.h"
 
 #include <stdio.h>
 
@@ -261,11 +262,29 @@ static size_t identity_size(const struct identity *in)
     return bytes;
 }
 
+/* Written texts are only shown, so they give way when a record needs their room. */
+static const struct identity *identity_fit(const struct identity *identity, struct identity *smaller)
+{
+    if (identity_size(identity) - sizeof(*identity) <= IDENTITY_RECORD_BYTES_MAX) {
+        return identity;
+    }
+    *smaller = *identity;
+    for (uint32_t i = 0; i < smaller->key_count; i++) {
+        smaller->keys[i].policy = policy_written_drop(smaller->keys[i].policy);
+    }
+    for (uint32_t i = 0; i < smaller->inline_count; i++) {
+        smaller->inlines[i].text = policy_written_drop(smaller->inlines[i].text);
+    }
+    return smaller;
+}
+
 enum errc identity_record_seal(const struct identity *identity, const uint8_t key[SEALED_BOX_KEY_BYTES],
                                const uint8_t nonce[SEALED_BOX_NONCE_BYTES], struct enc *out)
 {
     char name[IDENTITY_RECORD_NAME_BYTES];
     struct enc text = ENC_INIT;
+    struct identity smaller;
+    identity = identity_fit(identity, &smaller);
     size_t size = identity_size(identity);
     if (size - sizeof(*identity) > IDENTITY_RECORD_BYTES_MAX) {
         return ERRC_LIMIT;

@@ -229,6 +229,17 @@ def root_keeps_any_number_of_keys(world):
     equal(with_action(imported(target, path, "--root-user", "old-root"), "create"), [], "a second import")
 
 
+def keys_with_large_policies_are_imported(world):
+    target, keys = with_bucket(Target(world)), {}
+    large = policy(statement("Allow", "s3:GetObject", Sid="s" * 3000))
+    for number in range(15):
+        keys |= key(f"key{number}", "app", sessionPolicy=large)
+    path = archive(world, policies={"all": EVERYTHING}, users=users("app"), user_mappings=mappings(app="all"), svcaccts=keys)
+    equal(len(with_action(imported(target, path), "create")), 2 + len(keys), "the policy, the user and its keys")
+    equal({rights(target, name) for name in keys}, {"read"}, "rights")
+    equal(with_action(imported(target, path), "create"), [], "a second import")
+
+
 def allowed_requests(store, name):
     def attempt(method, path, query, version=""):
         status = s3.request(method, path, query + version).status
@@ -292,7 +303,8 @@ def keys_may_do_what_they_did_in_minio(world):
 
 CASES = {case.__name__: case for case in (
     it_plans_asks_and_repeats, what_exists_is_left_alone, a_skipped_policy_widens_nothing, bad_archives_are_refused,
-    many_users_join_an_account_of_a_cluster, root_keeps_any_number_of_keys, keys_may_do_what_they_did_in_minio)}
+    many_users_join_an_account_of_a_cluster, root_keeps_any_number_of_keys, keys_with_large_policies_are_imported,
+    keys_may_do_what_they_did_in_minio)}
 
 if __name__ == "__main__":
     run_cases("migration users", CASES)

@@ -135,6 +135,18 @@ def policies_are_measured_as_written(world):
     equal(side.send(ROOT, "PUT", "/bucket", "policy", json.dumps(large, indent=1)).code, "MalformedPolicy", "a longer text")
 
 
+def written_texts_take_no_room_from_keys(world):
+    side = exact(world)
+    side.add_user("app", "readwrite")
+    large = policy_of(statement("Allow", "*", "bucket/*", Sid="s" * 19000), GUARDED["Statement"][1])
+    names = ("first", "second", "third")
+    for name in names:
+        side.mc("admin", "accesskey", "create", "it", "app", "--access-key", name, "--secret-key", secret_of(name),
+                "--policy", side.file_of(large))
+    for name in names:
+        equal((side.send(name, "PUT", "/bucket/a").status, deletes_version(side, name, "a")), (200, False), f"what {name} may do")
+
+
 def download_links_follow_the_bucket(world):
     side = exact(world)
     side.must("PUT", "/bucket/page", body="text")
@@ -316,7 +328,7 @@ def other_commands_name_their_equivalent(world):
 
 CASES = (other_admin_versions_get_426, policies_read_back_and_act_as_adapted, cairns_own_interfaces_show_what_is_evaluated,
          a_policy_cannot_claim_another_text, policies_are_measured_as_written, migrations_keep_text_and_meaning,
-         download_links_follow_the_bucket,
+         written_texts_take_no_room_from_keys, download_links_follow_the_bucket,
          ansible_applies_a_bucket_policy_once, errors_and_fields_are_minios, minios_alert_fires_in_an_outage,
          the_static_key_is_a_kms_key_once, a_standby_with_a_static_key_follows,
          commands_of_start_scripts_act, other_commands_name_their_equivalent)

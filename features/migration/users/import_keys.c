@@ -3,6 +3,7 @@
 #include "common/secrets/credentials.h"
 #include "features/identity/store/users_view.h"
 #include "gateway/access/policy/minio_policy.h"
+#include "gateway/access/policy/policy_written.h"
 #include "gateway/auth/auth_sigv4.h"
 #include "gateway/s3/s3_time.h"
 
@@ -37,9 +38,9 @@ const struct identity_key *import_keys_find(const struct identity *user, const s
 enum errc import_keys_add(struct import_step *step, const struct identity_key *key, struct error *e)
 {
     struct identity *user = &step->record;
-    size_t policies_bytes = key->policy.len;
+    size_t policies_bytes = policy_written_drop(key->policy).len; /* a full record drops the written texts */
     for (uint32_t i = 0; i < user->key_count; i++) {
-        policies_bytes += user->keys[i].policy.len;
+        policies_bytes += policy_written_drop(user->keys[i].policy).len;
     }
     if (user->key_count == IDENTITY_KEYS_MAX) {
         return error_set(e, ERRC_LIMIT, "a user can have at most %d access keys: give this one to another user", IDENTITY_KEYS_MAX);

@@ -27,6 +27,12 @@ struct slice policy_written_strip(struct slice stored)
     return len > 0 && slice_starts(slice_skip(stored, len), slice_str(TAG)) ? slice_of(stored.data, len) : stored;
 }
 
+struct slice policy_written_drop(struct slice stored)
+{
+    const size_t len = policy_written_strip(stored).len;
+    return len < stored.len ? slice_of(stored.data, len + strlen(TAG)) : stored;
+}
+
 bool policy_written_read(struct slice stored, struct enc *out)
 {
     const size_t start = policy_written_strip(stored).len + strlen(TAG);

@@ -16,6 +16,8 @@
 void policy_written_append(struct enc *text, struct slice written);
 /* The stored text without the written one: what is evaluated. */
 struct slice policy_written_strip(struct slice stored);
+/* The stored text with an empty written one, so that it keeps the limit of an adapted text. `stored` has neither pins nor a mark. */
+struct slice policy_written_drop(struct slice stored);
 /* Appends the written text. False: there is none. `stored` has neither pins nor a mark. */
 bool policy_written_read(struct slice stored, struct enc *out);
 
