@@ -1,8 +1,9 @@
 /*
  * Fuzz target: policies as anybody may put them. The first line is the value of every condition key, the rest is the policy, read as that
- * of a bucket and as that of a user; what is taken decides about some requests.
+ * of a bucket and as that of a user; what is taken decides about some requests. It is also decoded and encoded as a written text.
  */
 #include "gateway/access/policy/policy.h"
+#include "gateway/access/policy/policy_written.h"
 
 #include <stdlib.h>
 
@@ -50,6 +51,25 @@ static void read_as(enum policy_kind kind, struct slice text, struct slice value
     policy_destroy(policy);
 }
 
+static void written_check(struct slice text)
+{
+    struct enc stored = ENC_INIT, written = ENC_INIT;
+    const struct slice evaluated = policy_written_strip(text), dropped = policy_written_drop(text);
+    if ((policy_written_read(text, &written) && evaluated.len == text.len) || !slice_equal(policy_written_strip(dropped), evaluated) ||
+        policy_written_read(dropped, &written)) {
+        abort();
+    }
+    enc_reset(&written);
+    enc_raw(&stored, "{}", 2);
+    policy_written_append(&stored, text);
+    if (!slice_equal_str(policy_written_strip(enc_slice(&stored)), "{}") ||
+        policy_written_read(enc_slice(&stored), &written) != (text.len > 0) || !slice_equal(enc_slice(&written), text)) {
+        abort();
+    }
+    enc_free(&stored);
+    enc_free(&written);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const uint8_t *end = size > 0 ? memchr(data, '\n', size) : NULL;
@@ -57,5 +77,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct slice text = slice_of(data + (end == NULL ? 0 : value.len + 1), size - (end == NULL ? 0 : value.len + 1));
     read_as(POLICY_BUCKET, text, value);
     read_as(POLICY_IDENTITY, text, value);
+    written_check(text);
     return 0;
 }
