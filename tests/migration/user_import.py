@@ -248,6 +248,9 @@ def allowed_requests(store, name):
             allowed.add(f"{method} {path}?{query}")
 
     root, s3, allowed = S3("127.0.0.1", store.port, *store.keys), S3("127.0.0.1", store.port, name, name + SECRET_END), set()
+    if s3.request("GET", "/bucket").code == "InvalidAccessKeyId":  # Cairn would delay each further attempt, by up to two seconds
+        return allowed
+    s3.close()
     for bucket in ("/bucket", "/other"):
         for query in ("list-type=2", "versioning=", "versions="):
             attempt("GET", bucket, query)
