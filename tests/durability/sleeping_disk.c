@@ -4,6 +4,8 @@
  * The disk at DIR sleeps while the file DIR.asleep exists. The first sync of a file in it, or read of a segment, takes SPIN_UP_S and
  * removes that file. All others, in any process, wait until then. Other calls are taken to end in the page cache.
  */
+#undef _FORTIFY_SOURCE /* it defines pread inline */
+
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -3,6 +3,7 @@
  * a set in memory. The import must do what the plan said, write only records that can be read, and find nothing to do a second time.
  */
 #include "common/base/assert.h"
+#include "common/base/level.h"
 #include "common/base/typed_text.h"
 #include "common/base/zip_writer.h"
 #include "features/migration/users/import_run.h"
@@ -39,6 +40,7 @@ static bool on_step(void *data, import_decide *decide, const char *name)
     struct pass *pass = data;
     struct import_step step;
     import_step_init(&step, &pass->options, pass->set, NOW_MS);
+    step.level = LEVEL_MINIO_TOOLS;
     decide(&step, name);
     ASSERT(json_array_size(step.items) > 0);
     for (size_t i = 0; i < json_array_size(step.items); i++) {

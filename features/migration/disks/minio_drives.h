@@ -60,7 +60,7 @@ void drive_view_open(const struct minio_drives *drives, struct drive_view *ret);
 void drive_view_close(struct drive_view *view); /* a zeroed one is fine */
 #define DRIVE_VIEW(name, drives)                                                                                                           \
     __attribute__((cleanup(drive_view_close))) struct drive_view name;                                                                     \
-    drive_view_open(drives, &name)
+    drive_view_open(drives, &(name))
 
 /*
  * Opens BUCKET/PATH, a regular file or a folder; PATH may be empty. The caller closes *ret_fd.

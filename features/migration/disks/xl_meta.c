@@ -14,8 +14,7 @@
 #define LAYOUT_MAX         3 /* of headers and of versions */
 #define TYPE_OBJECT        1
 #define TYPE_MARKER        2
-#define REED_SOLOMON       1
-#define HIGHWAY_HASH       1
+#define KNOWN_ALGORITHM    1 /* Reed-Solomon for parity, and HighwayHash for checksums */
 #define STORED_BYTES_MAX   (UINT64_C(1) << 50)
 
 static const uint8_t null_id[XL_UUID_BYTES];
@@ -74,10 +73,8 @@ static bool member_read(struct dec *input, struct slice name, struct xl_version 
         uuid_read(input, version->data_dir);
     } else if (slice_equal_str(name, "MTime")) {
         version->mtime_ns = number_read(input, INT64_MAX);
-    } else if (slice_equal_str(name, "EcAlgo")) {
-        return message_pack_integer(input) != REED_SOLOMON;
-    } else if (slice_equal_str(name, "CSumAlgo")) {
-        return message_pack_integer(input) != HIGHWAY_HASH;
+    } else if (slice_equal_str(name, "EcAlgo") || slice_equal_str(name, "CSumAlgo")) {
+        return message_pack_integer(input) != KNOWN_ALGORITHM;
     } else if (slice_equal_str(name, "EcM")) {
         version->data_count = (uint8_t)number_read(input, XL_SET_DRIVES_MAX);
     } else if (slice_equal_str(name, "EcN")) {

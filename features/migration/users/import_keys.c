@@ -1,7 +1,6 @@
 #include "features/migration/users/import_keys.h"
 
 #include "common/secrets/credentials.h"
-#include "features/identity/store/users_view.h"
 #include "gateway/access/policy/minio_policy.h"
 #include "gateway/access/policy/policy_written.h"
 #include "gateway/auth/auth_sigv4.h"
@@ -107,7 +106,7 @@ static enum errc policy_read(struct import_step *step, const json_t *entry, stru
         return error_set(e, ERRC_INVALID, "the archive neither has its policy nor says that it inherits its user's");
     }
     struct enc text = ENC_INIT;
-    const enum errc rc = minio_policy_import(policy, users_view_level(step->set), &text, NULL, e);
+    const enum errc rc = minio_policy_import(policy, step->level, &text, NULL, e);
     key->policy = import_step_keep(step, enc_slice(&text));
     key->is_strict = true;
     enc_free(&text);

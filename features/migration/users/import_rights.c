@@ -1,6 +1,5 @@
 #include "features/migration/users/import_rights.h"
 
-#include "features/identity/store/users_view.h"
 #include "gateway/access/policy/minio_policy.h"
 #include "gateway/access/policy/policy.h"
 
@@ -93,7 +92,7 @@ static enum errc policy_plan(struct import_step *step, const char *name, struct 
     }
     struct enc text = ENC_INIT;
     const enum errc rc = minio_policy_import(iam_archive_entry(step->options->archive, IAM_FILE_POLICIES, name),
-                                             users_view_level(step->set), &text, notes, e);
+                                             step->level, &text, notes, e);
     policy->text = import_step_keep(step, enc_slice(&text));
     enc_free(&text);
     return rc == ERRC_OK ? policy_name_choose(step, name, policy, e) : rc;

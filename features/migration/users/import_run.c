@@ -1,6 +1,7 @@
 #include "features/migration/users/import_run.h"
 
 #include "features/identity/store/users_change.h"
+#include "features/identity/store/users_view.h"
 #include "features/migration/users/import_rights.h"
 #include "features/migration/users/import_users.h"
 #include "features/service/service_context.h"
@@ -61,6 +62,7 @@ static void step_decide(struct import_run *run, struct identity_set *set)
 {
     import_step_done(&run->step);
     import_step_init(&run->step, run->options, set, env_wall_ms(run->process->env));
+    run->step.level = users_view_level(set);
     run->decide(&run->step, run->name);
 }
 

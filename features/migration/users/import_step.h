@@ -22,6 +22,7 @@ struct import_step {
     const struct import_options *options;
     struct identity_set *set;
     uint64_t now_ms;
+    unsigned level; /* the format level in which policies are stored; 0 is that of any release */
 
     json_t *items; /* the report, as in server/admin/openapi/users.yaml */
     bool writes;
