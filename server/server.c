@@ -1,10 +1,10 @@
 /* What every room needs of the composition. */
+#include "server/server.h"
 #include "common/base/bytes.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "features/service/wait.h"
 #include "metadata/voter/voter.h"
-#include "server/server.h"
 #include "server/version_cipher.h"
 
 struct block_cipher *server_version_cipher(const struct server *server)

@@ -91,8 +91,8 @@ static enum errc policy_plan(struct import_step *step, const char *name, struct 
         return ERRC_INVALID;
     }
     struct enc text = ENC_INIT;
-    const enum errc rc = minio_policy_import(iam_archive_entry(step->options->archive, IAM_FILE_POLICIES, name),
-                                             step->level, &text, notes, e);
+    const enum errc rc =
+        minio_policy_import(iam_archive_entry(step->options->archive, IAM_FILE_POLICIES, name), step->level, &text, notes, e);
     policy->text = import_step_keep(step, enc_slice(&text));
     enc_free(&text);
     return rc == ERRC_OK ? policy_name_choose(step, name, policy, e) : rc;
