@@ -7,6 +7,7 @@
 #include "gateway/s3/version_id.h"
 #include "server/export/export_lane.h"
 #include "server/export/manifest_line.h"
+#include "server/export/minio_remains.h"
 #include "server/version_cipher.h"
 #include "tools/cli/admin_format.h"
 #include "tools/cli/terminal.h"
@@ -264,9 +265,9 @@ static enum errc page_add(struct walk *walk, const struct meta_list_reply *page,
     return ERRC_OK;
 }
 
-static enum errc bucket_list_unreadable(struct walk *walk, const struct meta_bucket *bucket, const char *reason, struct error *e)
+static enum errc bucket_list_unreadable(struct walk *walk, struct slice bucket, const char *reason, struct error *e)
 {
-    json_auto_t *line = json_pack("{s:o}", "bucket", terminal_json_string(bucket->name));
+    json_auto_t *line = json_pack("{s:o}", "bucket", terminal_json_string(bucket));
     return unreadable_list(walk, line, reason, e);
 }
 
@@ -281,13 +282,13 @@ static enum errc objects_walk(struct walk *walk, const struct meta_bucket *bucke
     for (;;) {
         struct error why = ERROR_INIT;
         if (page_ask(walk, &call, &query, &why) != ERRC_OK) {
-            return bucket_list_unreadable(walk, bucket, why.text, e);
+            return bucket_list_unreadable(walk, bucket->name, why.text, e);
         }
         if (page_add(walk, page, e) != ERRC_OK || !page->truncated) {
             return e->code;
         }
         if (page->count == 0) {
-            return bucket_list_unreadable(walk, bucket, "its listing ends early", e);
+            return bucket_list_unreadable(walk, bucket->name, "its listing ends early", e);
         }
         query.marker = page->entries[page->count - 1].key;
         query.marker_seq = walk->selection->has_versions ? page->entries[page->count - 1].row.seq : 0;
@@ -304,10 +305,35 @@ static enum errc bucket_walk(struct walk *walk, const struct meta_bucket *bucket
         *e = ignored;
     }
     mem_free(path);
-    if (e->code != ERRC_OK || (meta_bucket_is_migrating(bucket) && bucket_list_unreadable(walk, bucket, migrating, e) != ERRC_OK)) {
+    if (e->code != ERRC_OK ||
+        (meta_bucket_is_migrating(bucket) && bucket_list_unreadable(walk, bucket->name, migrating, e) != ERRC_OK)) {
         return e->code;
     }
     return objects_walk(walk, bucket, e);
+}
+
+static bool is_selected(const struct walk *walk, struct slice bucket)
+{
+    return walk->selection->bucket.len == 0 || slice_equal(bucket, walk->selection->bucket);
+}
+
+/* After a complete export the disks may be erased, and MinIO's files with them. */
+static enum errc minio_remains_report(struct walk *walk, struct error *e)
+{
+    static const char reason[] = "MinIO's files of this bucket are on these disks, and the store has no finished import of them";
+    struct error why = ERROR_INIT;
+    json_auto_t *names = json_array();
+    if (minio_remains_list(walk->store, names, &why) != ERRC_OK) {
+        (void)error_wrap(&why, "MinIO's files on these disks may not all have been imported");
+        return bucket_list_unreadable(walk, walk->selection->bucket, why.text, e);
+    }
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const struct slice bucket = slice_str(json_string_value(json_array_get(names, i)));
+        if (is_selected(walk, bucket) && bucket_list_unreadable(walk, bucket, reason, e) != ERRC_OK) {
+            return e->code;
+        }
+    }
+    return ERRC_OK;
 }
 
 static enum errc buckets_walk(struct walk *walk, struct error *e)
@@ -315,13 +341,12 @@ static enum errc buckets_walk(struct walk *walk, struct error *e)
     META_PAGES(pages, .type = META_QRY_BUCKETS, .limit = PAGE_ROWS);
     while (meta_pages_next(&walk->store->context, &pages, e)) {
         FOR_EACH_OF (bucket, pages.call.op.buckets.buckets, pages.call.op.buckets.count) {
-            const bool is_selected = walk->selection->bucket.len == 0 || slice_equal(bucket->name, walk->selection->bucket);
-            if (is_selected && bucket_walk(walk, bucket, e) != ERRC_OK) {
+            if (is_selected(walk, bucket->name) && bucket_walk(walk, bucket, e) != ERRC_OK) {
                 return e->code;
             }
         }
     }
-    if (pages.status != ERRC_OK || batches_turn(walk, e) != ERRC_OK) {
+    if (pages.status != ERRC_OK || minio_remains_report(walk, e) != ERRC_OK || batches_turn(walk, e) != ERRC_OK) {
         return e->code;
     }
     return batches_turn(walk, e); /* publishes the last one */

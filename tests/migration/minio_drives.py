@@ -159,6 +159,34 @@ def an_export_finds_the_store_beside_minio(world):
     equal((late / "objects/bucket/old").read_bytes(), b"bytes", "the exported file")
 
 
+def an_export_names_buckets_that_only_minio_has(world):
+    minio = DrivesMinio(world, 1, has_key=False)
+    for bucket in ("abandoned", "finished"):
+        minio.boto.create_bucket(Bucket=bucket)
+        minio.boto.put_object(Bucket=bucket, Key="old", Body=b"bytes")
+    minio.stop()
+
+    def missing(*options):
+        folder = Path(world.base, world.unique_name("out"))
+        done = world.cairn("export", *minio.drives, "--to", folder, "--scratch", world.base, *options)
+        buckets = sorted(json.loads(line)["bucket"] for line in (folder / "unreadable.jsonl").read_text().splitlines())
+        equal(done.returncode, 1 if buckets else 0, f"the exit status after {done.stderr!r}")
+        return buckets
+    (minio.drives[0] / "Old_Name").mkdir()
+    equal(world.spawn(minio.drives, env=minio.shared_variables()).wait_for_end(), 1, "the exit status of the first start")
+    equal(missing(), ["Old_Name", "abandoned", "finished"], "what is missing after a refused first start")
+    (minio.drives[0] / "Old_Name").rmdir()
+    up = minio.cairn()
+    up.ask("migrate", "abandon", REMOTE, "abandoned", "--force")
+    up.ask("migrate", "start", REMOTE, "finished", "--wait")
+    up.ask("migrate", "verify", REMOTE, "finished")
+    up.ask("migrate", "finish", REMOTE, "finished")
+    up.stop()
+    equal([missing(), missing("--only", "finished")], [["abandoned"], []], "what is missing after the import")
+    shutil.rmtree(minio.drives[0] / ".minio.sys")
+    equal(missing(), [], "what is missing without MinIO")
+
+
 def flip_bytes(drive, rng):
     for path in drive.rglob("*"):
         if path.is_file() and path.name != "format.json" and path.stat().st_size > 0:
@@ -455,4 +483,5 @@ if __name__ == "__main__":
         the_first_start_is_refused_with_the_remedy, what_cannot_be_read_blocks_the_finish, tiered_objects_and_sse_c_are_named,
         a_cap_counts_only_the_new_store, a_pool_that_is_missing_at_a_restart_is_not_empty, a_deletion_that_waits_for_replication_counts,
         a_refused_start_keeps_nothing_that_minio_then_revokes, an_interrupted_start_goes_on_only_if_minio_has_not_run,
-        users_that_ldap_has_replaced_stay_locked_out, an_export_finds_the_store_beside_minio)})
+        users_that_ldap_has_replaced_stay_locked_out, an_export_finds_the_store_beside_minio,
+        an_export_names_buckets_that_only_minio_has)})

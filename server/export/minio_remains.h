@@ -1,0 +1,12 @@
+/* minio_remains - the buckets that only MinIO's files have, on the drives of a store that began on them. Blocks. */
+#ifndef SERVER_EXPORT_MINIO_REMAINS_H
+#define SERVER_EXPORT_MINIO_REMAINS_H
+
+#include "server/export/stopped_store.h"
+
+#include <jansson.h>
+
+/* Appends the name of each bucket whose import was abandoned, or never began. An error means that there may be more. */
+MUST_CHECK enum errc minio_remains_list(struct stopped_store *store, json_t *names, struct error *e);
+
+#endif
