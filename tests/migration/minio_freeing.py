@@ -81,7 +81,7 @@ def frees_everything(minio):
     expected = snapshot(minio.boto)
     up = minio.cairn()
     before = files_of(minio)
-    has(up.run(*RECLAIM, status=1).stderr, ["never start", "--force"], "the refusal")
+    has(up.run(*RECLAIM, status=1).stderr, ["never start", "SSE-C", "--force"], "the refusal")
     equal(files_of(minio), before, "the files without --force")
     up.ask(*RECLAIM, "--force", "--accept-weaker", "--wait")
     equal([path for drive in minio.drives for path in drive.glob("[!.]*/*")], [], "what is left in MinIO's buckets")
@@ -101,6 +101,18 @@ def one_drive(world):
 
 def four_drives_of_the_oldest_release(world):
     frees_everything(DrivesMinio(world, 4, package=OLDEST))
+
+
+def the_guards_outlast_minios_files(world):
+    minio = DrivesMinio(world, 1, has_key=False)
+    bodies = put_keys(minio, ("key",))
+    up = minio.cairn()
+    up.ask(*RECLAIM, "--force", "--wait")
+    up.stop()
+    shutil.rmtree(minio.drives[0] / ".minio.sys")
+    up = minio.cairn()
+    has(up.run("migrate", "abandon", REMOTE, status=1).stderr, "only copy", "the warning")
+    true(up.boto.get_object(Bucket="bucket", Key="key")["Body"].read() == bodies["key"], "the bytes of the freed key")
 
 
 def only_what_is_proved_is_freed(world):
@@ -373,5 +385,5 @@ if __name__ == "__main__":
     run_cases("minio_freeing", {case.__name__: case for case in (
         one_drive, four_drives_of_the_oldest_release, only_what_is_proved_is_freed, less_parity_needs_the_option,
         a_copy_that_lacks_a_disk_is_not_enough, status_tells_of_drives_and_writes, freeing_stops_while_it_is_unsafe,
-        a_full_disk_under_clients, a_key_that_is_larger_than_the_room,
+        a_full_disk_under_clients, a_key_that_is_larger_than_the_room, the_guards_outlast_minios_files,
         a_running_minio_is_locked_out, a_crash_at_each_step_of_the_first_start, a_crash_at_each_step_of_freeing)})

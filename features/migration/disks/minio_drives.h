@@ -1,5 +1,5 @@
 /*
- * minio_drives - the drives of a stopped MinIO: which erasure set each belongs to, and the only way in which their files are opened.
+ * minio_drives - the drives of a stopped MinIO: which erasure set each belongs to, and how their files are opened.
  *
  * Files are opened for reading, and no link below a drive is followed. No descriptor is kept between two views, so a drive can be
  * unmounted. Blocks. Thread: any; the drives do not change, and a view has one owner.

@@ -32,7 +32,15 @@ bool minio_import_has(const struct migration_view *view)
 bool minio_import_is_being_freed(const struct migration_view *view)
 {
     const struct disk_source *source = view->server->minio_source;
-    return minio_import_has(view) && source != NULL && atomic_load(&source->drives->is_being_freed);
+    if (!minio_import_has(view)) {
+        return false;
+    }
+    if (source != NULL) {
+        return atomic_load(&source->drives->is_being_freed);
+    }
+    struct error ignored = ERROR_INIT;
+    json_auto_t *record = json_setting_get(&view->server->context, SETTING_MINIO_DRIVES, &ignored);
+    return record == NULL || json_is_true(json_object_get(record, "is_being_freed"));
 }
 
 /* The write that was there before the import is exempt, so that a clock that was set back blocks nothing. */

@@ -22,7 +22,8 @@ MUST_CHECK enum errc minio_import_status_add(struct server *server, const json_t
                                              struct error *e);
 
 bool minio_import_has(const struct migration_view *view);
-bool minio_import_is_being_freed(const struct migration_view *view); /* false for any other migration */
+/* False for any other migration. Without the drives the record tells, and true stands for unknown. */
+bool minio_import_is_being_freed(const struct migration_view *view);
 /* 409 if MinIO may have written after the view's comparison began. */
 unsigned minio_import_comparison_check(const struct migration_view *view, struct error *e);
 

@@ -34,7 +34,9 @@ static unsigned drives_check(const struct admin_query *query, struct drive_state
                            "Where a key was also changed through Cairn, what MinIO wrote may then be lost");
     }
     if (!atomic_load(&source->drives->is_being_freed) && !flag_of(query, "force")) {
-        return server_fail(e, 409, "MinIO could never start on these drives again, and its files would be deleted. Confirm with --force");
+        return server_fail(e, 409,
+                           "MinIO could never start on these drives again, and its files would be deleted. First save what only MinIO "
+                           "can read, such as objects under SSE-C or in a tier. Confirm with --force");
     }
     return 200;
 }
