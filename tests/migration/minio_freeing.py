@@ -184,6 +184,25 @@ def a_copy_that_lacks_a_disk_is_not_enough(world):
     assert_bodies(up.boto, bodies, "at the end")
 
 
+def a_loss_that_nobody_has_noticed_is_found_first(world):
+    """A read needs only the data shards, so it misses the loss for the keys whose parity was on that disk."""
+    minio = DrivesMinio(world, 4, has_key=False)
+    bodies = put_keys(minio, [f"key{number}" for number in range(12)], size=2 * MIB)
+    up = minio.cairn()
+    up.ask("migrate", "status", "--wait")
+    up.stop()
+    for segment in (minio.drives[3] / ".cairn/segments").iterdir():
+        segment.unlink()
+    up = minio.cairn()
+    until("the repair has let every key be freed", lambda: up.attempt(*RECLAIM, "--force", "--wait").returncode == 0)
+    equal(files_of(minio), set(), "the files that are left")
+    up.stop()
+    folder = Path(world.base, "out")  # from the two disks that must be enough
+    done = world.cairn("export", *minio.drives[2:], "--to", folder, "--scratch", world.base, "--partial")
+    equal({path.name: path.read_bytes() == bodies[path.name] for path in folder.glob("objects/bucket/*")}, dict.fromkeys(bodies, True),
+          f"the keys that survive the loss of two disks, after {done.stderr!r}")
+
+
 def status_tells_of_drives_and_writes(world):
     minio = DrivesMinio(world, 4, has_key=False)
     bodies = put_keys(minio, ("one", "two"))
@@ -386,4 +405,5 @@ if __name__ == "__main__":
         one_drive, four_drives_of_the_oldest_release, only_what_is_proved_is_freed, less_parity_needs_the_option,
         a_copy_that_lacks_a_disk_is_not_enough, status_tells_of_drives_and_writes, freeing_stops_while_it_is_unsafe,
         a_full_disk_under_clients, a_key_that_is_larger_than_the_room, the_guards_outlast_minios_files,
-        a_running_minio_is_locked_out, a_crash_at_each_step_of_the_first_start, a_crash_at_each_step_of_freeing)})
+        a_loss_that_nobody_has_noticed_is_found_first, a_running_minio_is_locked_out,
+        a_crash_at_each_step_of_the_first_start, a_crash_at_each_step_of_freeing)})

@@ -2,21 +2,33 @@
 #include "common/base/for_each.h"
 #include "common/base/mem.h"
 #include "common/cluster/rewrite_rule.h"
+#include "common/rpc/rpc_schema.h"
 #include "features/migration/copy/key_work.h"
 #include "features/migration/copy/version_check.h"
 #include "features/migration/copy/version_compare.h"
 #include "features/remote/pool/local_source.h"
 #include "gateway/data/cluster_map_disks.h"
+#include "gateway/data/shard_call.h"
 
 #include <limits.h>
 #include <sys/param.h>
 
-#define KEPT "MinIO's files were kept because "
+#define KEPT         "MinIO's files were kept because "
+#define LACKS_SHARDS KEPT "its copy lacks shards: let repair finish (see 'cairn fsck') and repeat the command"
 
 struct key_freeing {
     struct key_work *work;
     unsigned parity; /* the least of the copies */
     bool has_copy;   /* not every version was deleted or overwritten here */
+};
+
+struct shard_proof {
+    struct copy_lane *lane;
+    const struct extent *extent;
+    struct cluster_map_shard shards[CODE_SHARDS_MAX];
+    unsigned pending_count;
+    enum errc status; /* of a shard that failed */
+    struct waiter waiter;
 };
 
 /* The map takes a disk for online if it has heard nothing of it, as of one that has been missing since the start. */
@@ -65,6 +77,49 @@ static bool extent_is_whole(const struct copy_lane *lane, const struct extent *e
     return (stand.lost | stand.offline) == 0;
 }
 
+static void on_shard_proved(struct shard_call *call)
+{
+    struct shard_proof *proof = call->owner;
+    if (call->status != ERRC_OK) {
+        proof->status = call->status;
+    }
+    shard_call_free(call);
+    if (--proof->pending_count == 0) {
+        waiter_wake(&proof->waiter, proof->status);
+    }
+}
+
+/* A packed extent serves thousands of keys, so its shards are only looked up, and not read in full for each. */
+static void shard_calls_start(void *data)
+{
+    struct shard_proof *proof = data;
+    const struct extent *extent = proof->extent;
+    const uint16_t method = extent->packed > 0 ? RPC_NODE_SHARD_STAT : RPC_NODE_SHARD_VERIFY;
+    const unsigned count = proof->pending_count = (unsigned)extent->code.k + extent->code.m;
+    for (unsigned i = 0; i < count; i++) {
+        struct shard_call *call = shard_call_new(proof->lane->copier->config.store, copy_lane_executor(proof->lane), method,
+                                                 &proof->shards[i], i, proof, on_shard_proved);
+        node_shard_name_encode(&call->head, &(const struct node_shard_name){ call->disk, extent->id, (uint8_t)i });
+        shard_call_start(call, proof->shards[i].channel);
+    }
+}
+
+/* The record has only the losses that were noticed, and reading the copy back touches no parity. The node reports damage to repair. */
+static enum errc shards_prove(struct copy_lane *lane, const struct extent *extent)
+{
+    struct shard_proof proof = { .lane = lane, .extent = extent };
+    if (cluster_map_locate(lane->copier->config.store->map, extent, proof.shards) != ERRC_OK) {
+        return lane_error(lane, ERRC_CONFLICT, "it keeps changing here");
+    }
+    waiter_init(&proof.waiter);
+    wait_run(copy_lane_executor(lane), shard_calls_start, &proof);
+    const enum errc rc = waiter_wait(&proof.waiter);
+    if (rc == ERRC_NOT_FOUND || rc == ERRC_CORRUPT) {
+        return lane_error(lane, ERRC_CONFLICT, LACKS_SHARDS);
+    }
+    return rc == ERRC_OK ? rc : lane_error(lane, ERRC_TIMEOUT, "a shard of the copy cannot be checked: %s", errc_text(rc));
+}
+
 /* Bytes that are in the metadata will be packed in the bucket's scheme. */
 static enum errc shards_check(struct copy_lane *lane, struct key_freeing *freeing, const struct meta_row *row)
 {
@@ -89,7 +144,10 @@ static enum errc shards_check(struct copy_lane *lane, struct key_freeing *freein
         freeing->parity = MIN(freeing->parity, reply->extent_count == 0 ? lane->bucket.record.class_m : UINT_MAX);
         for (uint32_t i = 0; i < reply->extent_count; i++) {
             if (!extent_is_whole(lane, &reply->extents[i].extent)) {
-                return lane_error(lane, ERRC_INVALID, KEPT "its copy lacks shards: let repair finish and repeat the command");
+                return lane_error(lane, ERRC_INVALID, LACKS_SHARDS);
+            }
+            if (shards_prove(lane, &reply->extents[i].extent) != ERRC_OK) {
+                return lane->error.code;
             }
             freeing->parity = MIN(freeing->parity, reply->extents[i].extent.code.m);
         }
