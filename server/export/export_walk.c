@@ -305,8 +305,7 @@ static enum errc bucket_walk(struct walk *walk, const struct meta_bucket *bucket
         *e = ignored;
     }
     mem_free(path);
-    if (e->code != ERRC_OK ||
-        (meta_bucket_is_migrating(bucket) && bucket_list_unreadable(walk, bucket->name, migrating, e) != ERRC_OK)) {
+    if (e->code != ERRC_OK || (meta_bucket_is_migrating(bucket) && bucket_list_unreadable(walk, bucket->name, migrating, e) != ERRC_OK)) {
         return e->code;
     }
     return objects_walk(walk, bucket, e);

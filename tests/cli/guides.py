@@ -182,6 +182,10 @@ def restore(world):
         guide.type("cairn recovery finish", "--yes")
         guide.type("cairn recovery finish --discard", "--yes")
         guide.type("cairn fsck")
+        store.stop()
+        folder = os.path.join(world.base, "export")
+        done = world.cairn("export", *store.disks, "--to", folder)
+        guide.compare("cairn export", (done.stderr + done.stdout).replace(folder, "/mnt/usb/export"))
         guide.finish()
 
 

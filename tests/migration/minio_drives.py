@@ -299,9 +299,10 @@ def users_and_settings_come_once(world):
         minio.mc(*line.split())
 
     def rights(port):
-        clients = {name: client(port, name, f"{name}-secret") for name in ("bob", "cyd", "bob-inherits", "bob-lists")}
-        return {name: [status_of(s3.get_object, Bucket="bucket", Key=key) for key in ("open", "secret")] +
-                [status_of(s3.list_objects_v2, Bucket="bucket")] for name, s3 in clients.items()}
+        """Each request has its own connection, because MinIO may close one after an error without announcing that."""
+        calls = (("get_object", {"Key": "open"}), ("get_object", {"Key": "secret"}), ("list_objects_v2", {}))
+        return {name: [status_of(getattr(client(port, name, f"{name}-secret"), call), Bucket="bucket", **more) for call, more in calls]
+                for name in ("bob", "cyd", "bob-inherits", "bob-lists")}
     expected = rights(minio.port)
     up = minio.cairn()
     equal(rights(up.port), expected, "what each key may do")

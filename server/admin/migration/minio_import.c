@@ -204,8 +204,9 @@ static void end_advise(const struct import_status *status)
         return;
     }
     advise(status->notices, "minio_import_finished", "cairn space",
-           "The import from MinIO's drives has finished. To get the room back, delete .minio.sys and the buckets' folders on each drive, "
-           "but not .cairn. This notice ends at the next start without them.");
+           "The import from MinIO's drives has finished. If you left out a bucket or finished one with --force, MinIO's files are the "
+           "only copy of what is missing here. Otherwise, get the room back by deleting .minio.sys and the buckets' folders on each "
+           "drive, but not .cairn. This notice ends at the next start without them.");
 }
 
 static void skipped_advise(const struct import_status *status, const json_t *record)
