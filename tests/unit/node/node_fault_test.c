@@ -400,6 +400,9 @@ static void an_index_without_space_is_opened_again(void **state)
     assert_int_equal(put(&f, 1), ERRC_OK);
     atomic_store(&tight_index.refuses, true);
     assert_int_equal(put(&f, 2), ERRC_IO);
+    bool is_back = false;
+    WAIT_UNTIL(node_disk_is_let_go(f.client.node, f.client.disk, &is_back) && is_back);
+    node_disk_reopen(f.client.node, f.client.disk); /* as the server does, once it has the directory's lock again */
     WAIT_UNTIL(node_disk_state(f.client.node, f.client.disk) == DISK_ONLINE);
     struct test_shard first = shard_of(1);
     assert_int_equal(node_client_read(&f.client, &first), ERRC_OK);
