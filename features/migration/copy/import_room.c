@@ -16,6 +16,7 @@
 #define PAUSES_MAX     200                   /* in one step, after which the job shows that it waits */
 #define PATIENCE_NS    UINT64_C(60000000000) /* after a crash, unfinished shards hold the room until they are swept */
 #define VERSION_BYTES  2048                  /* of metadata */
+#define CLAIMED_PART   4                     /* of the room, at most, for several keys at once: what a crash leaves must not take it all */
 
 struct disk_space {
     dev_t device;
@@ -93,7 +94,10 @@ static unsigned claim_try(const struct copy_lane *lane, struct room_claim *claim
         ledger->until_ns = now_ns + MEASUREMENT_NS;
         ledger->frees = claim->frees;
     }
-    claim->is_held = claim->bytes <= ledger->left_bytes;
+    const uint64_t share_bytes = (ledger->left_bytes + ledger->claimed_bytes) / CLAIMED_PART;
+    const bool must_wait =
+        claim->frees && claim->bytes > 0 && ledger->holder_count > 0 && ledger->claimed_bytes + claim->bytes > share_bytes;
+    claim->is_held = claim->bytes <= ledger->left_bytes && !must_wait;
     if (claim->is_held) {
         ledger->left_bytes -= claim->bytes;
         ledger->claimed_bytes += claim->bytes;
