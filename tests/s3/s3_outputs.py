@@ -15,6 +15,9 @@ NOT_SENT = {
     "x-amz-restore-output-path",  # of SELECT requests
     "x-amz-bucket-location-type", "x-amz-bucket-location-name", "x-amz-object-size",  # of directory buckets
 }
+ALWAYS_NONE = {  # Cairn stores no such thing, so these answer that there is none.
+    "GetObjectAnnotation", "ListObjectAnnotations", "GetBucketMetadataConfiguration", "GetBucketMetadataTableConfiguration",
+}
 
 
 def wire_names(shape):
@@ -33,7 +36,7 @@ def outputs_are_named(_):
     named = set(re.findall(r'(?<=["<])[\w-]+(?=[">])', code.lower()))
     offered = re.findall(r'X\(\w+, "(\w+)".*, true,', (GATEWAY / "s3/s3_operations.h").read_text())
     model = sdk.SESSION.get_service_model("s3")
-    outputs = {name: model.operation_model(name).output_shape for name in offered if name in model.operation_names}
+    outputs = {name: model.operation_model(name).output_shape for name in set(offered) - ALWAYS_NONE if name in model.operation_names}
     true(len(outputs) > 50, "the table of operations was not read")
     missing = sorted({f"{operation} never answers with {name}" for operation, shape in outputs.items() if shape is not None
                       for name in wire_names(shape) if name.lower() not in named and name not in NOT_SENT and not ASSEMBLED.match(name)})
