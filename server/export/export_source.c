@@ -33,7 +33,7 @@ static struct disk_id folder_id(struct cluster_id cluster, const char *path)
 static enum errc voter_read(struct export_voter *voter, struct stopped_store *store, const char *scratch, struct error *e)
 {
     struct voter_dir dirs[VOTER_DIRS_MAX];
-    char *shadows[VOTER_DIRS_MAX];
+    char *shadows[VOTER_DIRS_MAX] = { NULL };
     struct voter_config config = { .env = env_real(),
                                    .kv_factory = kv_factory_rocksdb(),
                                    .executor = store->context.completions,
@@ -220,6 +220,7 @@ enum errc export_source_load(struct export_source *source, const struct command_
     if (rc != ERRC_OK || choice_judge(source, e) != ERRC_OK) {
         return e->code;
     }
+    ASSERT(sources->loaded != NULL);
     (void)printf("Exporting from %s (log entry %llu, %s).\n", sources->loaded->place, (unsigned long long)sources->loaded->point.index,
                  COUNT_OF(restore_session_objects(&source->session), "object"));
     return ERRC_OK;

@@ -19,16 +19,16 @@ static atomic_long seen_count;
 
 static void call_count(const char *call, int fd, const char *name)
 {
-    char link[32], path[PATH_MAX + NAME_MAX + 2] = "";
+    char fd_path[32], buffer[PATH_MAX + NAME_MAX + 2] = "";
     const char *wanted_call = getenv("TRAP_CALL"), *text = getenv("TRAP_TEXT"), *number = getenv("TRAP_NUMBER");
     if (wanted_call == NULL || text == NULL || number == NULL || strcmp(call, wanted_call) != 0) {
         return;
     }
-    (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-    const ssize_t got = readlink(link, path, PATH_MAX);
+    (void)snprintf(fd_path, sizeof(fd_path), "/proc/self/fd/%d", fd);
+    const ssize_t got = readlink(fd_path, buffer, PATH_MAX);
     const size_t len = got > 0 ? (size_t)got : 0;
-    (void)snprintf(path + len, sizeof(path) - len, "/%s", name);
-    if (strstr(path, text) != NULL && atomic_fetch_add(&seen_count, 1) + 1 == strtol(number, NULL, 10)) {
+    (void)snprintf(buffer + len, sizeof(buffer) - len, "/%s", name);
+    if (strstr(buffer, text) != NULL && atomic_fetch_add(&seen_count, 1) + 1 == strtol(number, NULL, 10)) {
         (void)kill(getpid(), SIGKILL);
         (void)pause();
     }
