@@ -302,11 +302,13 @@ static void status_answer(struct request *r, struct slice text)
 
 /*
  * The written text has the policy's meaning only where it would be adapted again. Another Cairn that migrates the bucket stores what it
- * reads without adapting it, and would lose a part of a Deny.
+ * reads without adapting it, and would lose a part of a Deny. It says so in a signed header. Earlier releases are known only by their
+ * User-Agent, which a proxy may replace.
  */
 static bool reads_written(const struct request *r)
 {
     return (r->bucket.documents & META_DOC_BIT(META_DOC_MINIO_ACCESS)) != 0 &&
+           http_header_find(r->http, POLICY_EVALUATED_HEADER).len == 0 &&
            !slice_starts(http_header_find(r->http, "User-Agent"), slice_str("cairn/"));
 }
 

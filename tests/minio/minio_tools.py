@@ -168,6 +168,8 @@ def migrations_keep_text_and_meaning(world):
     side.store.ask("migrate", "start", "old", "--wait")
     true(reads_back(side), "the imported policies read back")
     check_denials(side)
+    evaluated = side.must("GET", "/bucket", "policy", headers={"x-cairn-evaluated-policy": "true"})
+    has(evaluated.body.decode(), ["s3:DeleteObjectVersion"], "the policy for a migration whose User-Agent a proxy has replaced")
     later = Side(Target(world, name="later"))
     later.store.ask("remote", "add", "old", f"http://127.0.0.1:{side.store.port}", f"access-key={side.store.keys[0]}",
                     f"secret-key={side.store.keys[1]}")

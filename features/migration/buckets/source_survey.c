@@ -7,6 +7,7 @@
 #include "features/remote/remote_answer.h"
 #include "features/remote/s3_link.h"
 #include "features/service/json_set.h"
+#include "gateway/access/policy/policy_edition.h"
 #include "gateway/s3/foreign_id.h"
 
 #define COUNT_NS        UINT64_C(2000000000)
@@ -202,6 +203,9 @@ enum errc source_survey_settings(const struct source_survey *survey, json_t *ans
         struct s3_call call;
         s3_call_init(&call, "GET", survey->bucket, SLICE_EMPTY);
         s3_call_param(&call, kind->subresource, SLICE_EMPTY);
+        if (strcmp(kind->subresource, "policy") == 0) {
+            s3_call_header(&call, POLICY_EVALUATED_HEADER, slice_str("true"));
+        }
         const enum errc rc = setting_fetch(survey->source, &call, kind->name, answer, e);
         may_have_quota = may_have_quota && !lacks_admin_api(&call);
         says_minio |= slice_starts(s3_call_answer_header(&call, "server"), slice_str("MinIO"));

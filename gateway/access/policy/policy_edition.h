@@ -14,6 +14,9 @@
 
 #define POLICY_STRICT_MARK "\r\t\r\t\r\n"
 
+/* With this header, GetBucketPolicy returns the text that is evaluated, and never the one that was written. */
+#define POLICY_EVALUATED_HEADER "x-cairn-evaluated-policy"
+
 /* Takes the mark off a stored text. Returns whether it had one. */
 static inline bool policy_mark_take(struct slice *text)
 {
