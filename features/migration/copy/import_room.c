@@ -2,14 +2,15 @@
 
 #include "common/base/disk_space.h"
 #include "common/base/mem.h"
+#include "common/io/dir_limit.h"
 #include "features/migration/copy/key_work.h"
 #include "features/remote/http/backoff.h"
 #include "features/remote/pool/local_source.h"
 #include "gateway/data/cluster_map_disks.h"
 #include "gateway/request/disk_room.h"
 
+#include <string.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 
 #define MEASUREMENT_NS UINT64_C(100000000) /* for which one is used */
 #define PAUSE_NS       UINT64_C(10000000)
@@ -19,7 +20,7 @@
 #define CLAIMED_PART   4                     /* of the room, at most, for several keys at once: what a crash leaves must not take it all */
 
 struct disk_space {
-    dev_t device;
+    char pool[DIR_POOL_NAME_BYTES];  /* equal for disks that share their free space */
     uint64_t free_bytes, kept_bytes; /* of its file system */
     uint64_t dead_bytes;
 };
@@ -35,12 +36,15 @@ static size_t spaces_measure(const struct copy_lane *lane, unsigned kept_percent
     *ret_spaces = mem_alloc(((size_t)disk_count + 1) * sizeof(**ret_spaces));
     for (const struct cluster_map_disk *disk = disks; disk < disks + disk_count; disk++) {
         struct env_space space;
-        struct stat found;
+        struct dir_limit_view view;
         if (disk->map_state == META_DISK_IN && (disk->state == DISK_ONLINE || disk->state == DISK_FULL) &&
-            medium_fits(lane->bucket.record.class_medium, disk->medium) && stat(disk->path, &found) == 0 &&
-            env->vt->space(env, disk->path, &space, NULL) == ERRC_OK) {
-            (*ret_spaces)[count++] = (struct disk_space){ found.st_dev, space.free_bytes, space.total_bytes / 100 * kept_percent,
-                                                          config->dead_bytes(config->process, disk->id) };
+            medium_fits(lane->bucket.record.class_medium, disk->medium) && env->vt->space(env, disk->path, &space, NULL) == ERRC_OK &&
+            dir_limit_view(disk->path, &view)) {
+            struct disk_space *found = &(*ret_spaces)[count++];
+            *found = (struct disk_space){ .free_bytes = space.free_bytes,
+                                          .kept_bytes = space.total_bytes / 100 * kept_percent,
+                                          .dead_bytes = config->dead_bytes(config->process, disk->id) };
+            memcpy(found->pool, view.pool.space, sizeof(found->pool));
         }
     }
     mem_free(disks);
@@ -56,7 +60,7 @@ static uint64_t room_measure(const struct copy_lane *lane, unsigned kept_percent
     for (size_t i = 0; i < count; i++) {
         uint64_t sharer_count = 1, available_bytes = spaces[i].free_bytes + spaces[i].dead_bytes;
         for (size_t j = 0; j < count; j++) {
-            if (j != i && spaces[j].device == spaces[i].device) {
+            if (j != i && strcmp(spaces[j].pool, spaces[i].pool) == 0) {
                 sharer_count++;
                 available_bytes += spaces[j].dead_bytes;
             }
