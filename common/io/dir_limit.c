@@ -131,7 +131,9 @@ static void view_narrow(struct dir_limit_view *view, enum dir_limit_kind kind, u
 {
     const bool is_tighter = total_bytes <= view->total_bytes || free_bytes < view->free_bytes;
     if (is_tighter) {
-        view->kind = free_bytes < view->free_bytes ? kind : view->kind;
+        if (free_bytes < view->free_bytes) {
+            view->kind = kind;
+        }
         view->total_bytes = total_bytes;
         view->free_bytes = MIN(free_bytes, view->free_bytes);
         (void)snprintf(view->pool.space, sizeof(view->pool.space), "%s", name);
@@ -195,7 +197,9 @@ static void cap_apply(struct limited_dir *dir, uint64_t stored_bytes, struct dir
     const uint64_t cap_bytes = MIN(dir->cap_bytes, (uint64_t)((double)view->total_bytes * share));
     const uint64_t free_bytes = room_under(cap_bytes, stored_bytes);
     const uint64_t shared_bytes = (uint64_t)((double)view->free_bytes * share);
-    view->kind = cap_bytes == dir->cap_bytes && free_bytes < shared_bytes ? DIR_LIMIT_OPTION : view->kind;
+    if (cap_bytes == dir->cap_bytes && free_bytes < shared_bytes) {
+        view->kind = DIR_LIMIT_OPTION;
+    }
     view->free_bytes = MIN(free_bytes, shared_bytes);
     view->total_bytes = MAX(cap_bytes, stored_bytes + view->free_bytes);
     (void)snprintf(view->pool.space, sizeof(view->pool.space), "%s", dir->own_space);

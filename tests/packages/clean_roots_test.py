@@ -121,7 +121,7 @@ def both_commands_pass(make_system):
         run(*typed(root, "build/release/cairn version"))  # the tests have not replaced it with one that needs other libraries
         foreign = f"find {shlex.quote(HOME)} -path '*/.local/share/containers' -prune -o ! -user {USER} -print"
         equal(run(*typed(root, f"{foreign}; git status --porcelain")), "", "foreign and untracked files")
-        equal(run(*typed(root, "grep -rl backports /etc/apt || true")), "", "apt sources of backports")
+        equal(run(*typed(root, "grep -rl backports /etc/apt || [ $? = 1 ]")), "", "apt sources of backports")
     finally:
         end_processes(root)
         scratch.remove(folder)

@@ -178,7 +178,9 @@ static enum errc policy_adapt(struct carry *carry, struct error *e)
 {
     struct enc adapted = ENC_INIT;
     enum errc rc = minio_policy_adapt(carry->text, MINIO_POLICY_EXPORTED, &adapted, NULL, e);
-    rc = rc == ERRC_OK ? minio_policy_keep_written(&adapted, carry->text, carry->scope->level, e) : rc;
+    if (rc == ERRC_OK) {
+        rc = minio_policy_keep_written(&adapted, carry->text, carry->scope->level, e);
+    }
     if (rc == ERRC_OK && !slice_equal(enc_slice(&adapted), carry->text)) {
         carry->text = text_keep(carry, &adapted);
         problem_add(carry, false, "it is reworded to cover the same actions and resources as in MinIO");

@@ -137,7 +137,9 @@ enum errc disk_identities_read(const struct drive_view *view, struct iam_archive
             .view = view, .bucket = slice_str(MINIO_SYSTEM_FOLDER), .prefix = slice_str(prefix), .visit = on_path, .data = &reading
         };
         archive->files[kind->file] = reading.entries;
-        rc = rc == ERRC_OK ? key_walk_run(&walk, e) : rc;
+        if (rc == ERRC_OK) {
+            rc = key_walk_run(&walk, e);
+        }
         mem_free(prefix);
     }
     return rc == ERRC_OK ? iam_archive_index(archive, e) : rc;

@@ -16,7 +16,6 @@
 #define MINIO_MOVED_FORMAT_PATH MINIO_FORMAT_PATH ".cairn" /* where it is once MinIO must not start any more */
 #define MINIO_DRIVES_MAX        256
 #define MINIO_MASTER_KEY_BYTES  32
-#define MINIO_KEY_NAME_BYTES    256
 #define MINIO_READER_SLOTS      4096
 
 struct folder_cache;

@@ -13,7 +13,7 @@ static bool is_meant(const struct stack *stack, const struct meta_version_expire
 /* A worker's clock that has jumped would keep the version below a rule's marker for as long. */
 static uint64_t marker_ms(const struct apply *a, const struct meta_version_expire *cmd)
 {
-    const uint64_t rule_ms = a->m->rule_clock_ms; /* while it rests, it is still of the same day */
+    const uint64_t rule_ms = a->m->rule_clock_ms; /* an idle store saves it late, but on the same day */
     bool is_ahead = a->by_job && cmd->generation != 0 && rule_ms > 0 && cmd->mtime_ms > rule_ms + META_LOCK_MARGIN_MS;
     return is_ahead ? rule_ms : cmd->mtime_ms;
 }

@@ -372,7 +372,9 @@ unsigned admin_remote_add(const struct admin_query *query, json_t **ret_json, st
     if (status == 200 && query->wait != NULL && strcmp(config.target.host, LOCAL_SOURCE_HOST) == 0) { /* it asks for no keys */
         status = server_fail(e, 400, "that URL is reserved for the first start on MinIO's drives");
     }
-    status = status == 200 ? target_add(query, &remote_kind, &config.target, ret_json, e) : status;
+    if (status == 200) {
+        status = target_add(query, &remote_kind, &config.target, ret_json, e);
+    }
     remote_config_end(&config);
     return status;
 }
