@@ -181,6 +181,12 @@ def ids_are_kept(cluster, said):
     equal((sorted(set(ids["nodes"]) - new_gateways), ids["disks"]), (said["nodes"], said["disks"]), "nobody joined as somebody else")
 
 
+def has_todays_level(cluster):
+    """The leader raises it in the background, once it has heard from every process."""
+    spoken = max(node["level"] or 0 for node in cluster.cli("node", "list", "--json")["nodes"])
+    return cluster.cli("metadata", "list", "--json").get("level") == spoken
+
+
 def cluster_set(golden, kind):
     with addresses(), Taken(golden, kind) as taken:
         cluster, said = taken.cluster, taken.said
@@ -197,7 +203,8 @@ def cluster_set(golden, kind):
         taken.up()
         all_is_there(s3, said, ["today/1", "today/2"])
         taken.is_whole()
-        true(document(s3, "/golden-empty", "tagging", DOCUMENTS["tagging"]).status in (200, 204), "a cluster that was held at the level before rises")
+        until("the cluster rises to today's level", lambda: has_todays_level(cluster))
+        true(document(s3, "/golden-empty", "tagging", DOCUMENTS["tagging"]).status in (200, 204), "what needs a higher level is accepted")
         cluster.signal(cluster.of_role("storage-node")[0], 9)
         all_is_there(s3, said, ["today/1", "today/2"])
 
