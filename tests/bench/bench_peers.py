@@ -1,5 +1,5 @@
 #!/usr/bin/env -S PYTHONPATH=. python3 -B
-"""Measures Cairn, MinIO and SeaweedFS in turns, and writes peers.json, peers.md and peers.svg. See tests/bench/README.md.
+"""Measures Cairn, MinIO, SeaweedFS and Garage in turns, and writes peers.json, peers.md and peers.svg. See tests/bench/README.md.
 
 The raw results are saved after every measurement. A row that fails is reported, the run continues, and the exit status is 1.
 """
@@ -17,11 +17,12 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from tests.bench import document, peers_apps, peers_chart, peers_report, warp
-from tests.bench.peers import NODE_ADDRESSES, Cairn, CairnCluster, Minio, MinioCluster, Peer, SeaweedFs
+from tests.bench.peers import NODE_ADDRESSES, Cairn, CairnCluster, Feature, Minio, MinioCluster, Peer
 from tests.bench.peers_hardware import CairnDevices, CairnMachines, CairnRepair, MinioDevices, MinioMachines, isolate
 from tests.bench.peers_loads import Sample, Settings
+from tests.bench.peers_replicated import Garage, GarageMachines, SeaweedFs, SeaweedFsMachines
 from tests.bench.peers_results import OTHER_BUILD, Results, Turn, figure
-from tests.bench.peers_rows import APPLICATIONS, GROUPS, HARDWARE_GROUPS, REPAIR, SYNCS, WARP_GROUPS, Group, Row
+from tests.bench.peers_rows import APPLICATIONS, GROUPS, HARDWARE_GROUPS, REPAIR, SYNCS, THREE_MACHINES, WARP_GROUPS, Group, Row
 from tests.harness.counter import Skip
 from tests.harness.process import run
 
@@ -55,7 +56,8 @@ class Comparison:
         if "seconds" in turn.sample:
             rate, cpu = self.results.rate(row, turn.server)[turn.round], self.results.cpu(row, turn.server)[turn.round]
             outcome = f"{figure(rate)} {row.unit.rate}, {figure(cpu)} {row.unit.cpu}"
-            outcome += "".join(f", {figure(turn.sample[each.upper] / turn.sample[each.lower])} {each.label}" for each in row.quotients)
+            outcome += "".join(f", {figure(turn.sample[each.upper] / turn.sample[each.lower])} {each.label}" for each in row.quotients
+                               if each.upper in turn.sample)
         print(f"{time.monotonic() - self.began:4.0f} s  round {turn.round}  {turn.server:12}  {row.name:36}  {outcome}", flush=True)
 
     def measure(self, row: Row, server: Peer, number: int) -> Turn:
@@ -64,10 +66,11 @@ class Comparison:
         return Turn(row.name, server.name, number, sample, failure)
 
     def missing_rows(self, group: Group, server: Peer, number: int) -> list[Row]:
-        if server.setup != group.setup:
+        if server.setup != group.setup or (group.is_https and Feature.HTTPS in server.lacks):
             return []
-        return [row for row in group.rows
-                if number not in self.results.samples(row, server.name) and (server.has_parity or not row.needs_parity)]
+        if group.hardware is not None and group.title != THREE_MACHINES and Feature.PARITY in server.lacks:
+            return []  # those rows are judged by what 4+2 needs of links and disks
+        return [row for row in group.rows if number not in self.results.samples(row, server.name) and row.needs not in server.lacks]
 
     @contextlib.contextmanager
     def launched(self, group: Group, server: Peer) -> Iterator[str]:
@@ -112,7 +115,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--application-rounds", type=int, default=1, help="how many of the rounds include the applications (default: 1)")
     parser.add_argument("--seconds", type=float, default=2, help="the duration of each generated load (default: 2)")
     parser.add_argument("--only", default="", metavar="REGEX", help="measure only the rows whose names match")
-    parser.add_argument("--server", action="append", choices=("cairn", "minio", "seaweedfs"), help="measure only this one; repeatable")
+    parser.add_argument("--server", action="append", choices=("cairn", "minio", "seaweedfs", "garage"),
+                        help="measure only this one; repeatable")
     parser.add_argument("--before", metavar="PROGRAM", help="an earlier build of cairn, which takes turns too")
     parser.add_argument("--warp", action="store_true", help="also measure the rows that have targets with warp")
     parser.add_argument("--smoke", action="store_true", help="test the benchmark itself, with one short round and little data")
@@ -142,7 +146,8 @@ def chosen_groups(options: argparse.Namespace) -> list[Group]:
 def chosen_servers(options: argparse.Namespace) -> list[Peer]:
     ours = (Cairn, CairnCluster, CairnMachines, CairnDevices)
     every: list[Peer] = [*(kind() for kind in ours), CairnRepair(),
-                         Minio(), MinioCluster(), MinioMachines(), MinioDevices(), SeaweedFs()]
+                         Minio(), MinioCluster(), MinioMachines(), MinioDevices(), SeaweedFs(), SeaweedFsMachines(), Garage(),
+                         GarageMachines()]
     servers = [server for server in every if options.server is None or server.name.lower() in options.server]
     if options.before:
         servers += [kind(OTHER_BUILD, options.before) for kind in ours]

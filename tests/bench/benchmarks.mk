@@ -83,7 +83,7 @@ bench-node: ## the start of a disk with 300,000 segments, and the shares of a no
 	@tools/dev/build.sh release cairn node_scale_test
 	@tests/scale/large_nodes.py a_disk_with_300000_segments_opens_few two_loops_share_a_gateways_traffic
 
-bench-peers: ## Cairn beside MinIO, SeaweedFS and the processor's floor (about 40 minutes; ARGS=--help)
+bench-peers: ## Cairn beside MinIO, SeaweedFS, Garage and the processor's floor (about an hour; ARGS=--help)
 	@tools/dev/install.sh build bench machines
 	@tools/dev/build.sh release cairn bench_floor
 	@cmake build/release >/dev/null # finds FUSE if it has just been installed

@@ -29,7 +29,8 @@ def ratios_pair_the_same_rounds(_world):
 
 def counts_are_judged_alone_or_beside_minio(_world):
     flushes = {"Cairn": 70, "MinIO": 100}
-    turns = [Turn("XFS: PUT 4 MiB", server, 1, {"amount": GIB, "seconds": 1, "server_cpu": 1, "requests": 10, "flushes": count})
+    turns = [Turn("XFS on hard disks: PUT 4 MiB", server, 1,
+                  {"amount": GIB, "seconds": 1, "server_cpu": 1, "requests": 10, "flushes": count})
              for server, count in flushes.items()]
     turns.append(Turn(REPAIR.rows[0].name, "Cairn", 1, {"link_bytes": 205, "bytes": 100}))
     has(peers_report.page(Results("", 2, False, dict.fromkeys(flushes, "1"), turns=turns)),
@@ -40,7 +41,7 @@ def failures_are_saved_and_the_run_continues(world):
     def get_after_replacing(body):
         def measure(server, settings):
             SMALL.fill(server, settings)
-            server.s3().put(BUCKET, "read-4096-payload/000000000003", body)
+            server.s3().put(BUCKET, "read0-4096-payload/000000000003", body)
             return SMALL.get(server, settings)
         return measure
 

@@ -1,16 +1,20 @@
 """The servers that bench_peers.py compares. Each starts on fresh directories below a folder."""
 import base64
+import enum
 import hashlib
 import json
 import os
+import re
 import secrets
 import ssl
 import subprocess
+import time
 import urllib.request
 from pathlib import Path
 from typing import Any
 
-from tests.harness import conda, gomod
+from tests.bench.usage import process_seconds
+from tests.harness import gomod
 from tests.harness.paths import binary
 from tests.harness.ports import free_port, free_ports
 from tests.harness.process import run
@@ -20,6 +24,7 @@ from tests.harness.server_world import World
 from tests.harness.store_client import client_environment
 from tests.harness.tls_server import TlsS3
 from tests.harness.waiting import until
+from tests.machines.network import CLIENT_NETWORK, CLUSTER_NETWORK
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 START_SECONDS = 60
@@ -28,13 +33,23 @@ BUCKET = "bench"
 NODE_ADDRESSES = [f"192.0.2.{number}" for number in range(1, DISKS + 1)]  # local in the benchmark's own network namespace
 SSE_S3 = (b"<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm>"
           b"</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>")
+CERTIFIED_ADDRESSES = ["127.0.0.1", *(f"{network}.{number}" for network in (CLUSTER_NETWORK, CLIENT_NETWORK) for number in (1, 2, 3))]
+QUIET_SECONDS, QUIET_CPU_SECONDS = 0.25, 0.025
+PACK_LOOK_SECONDS = 1.5  # the leader measures its backlog once a second
+PACK_REMAINDER_BYTES = 256 << 10  # too little to fill an extent, in each of two buckets
+
+
+class Feature(enum.Enum):
+    PARITY = enum.auto()
+    HTTPS = enum.auto()
+    SSE_S3 = enum.auto()
 
 
 class Peer:
     """After start(), it has stored an object in BUCKET. Call stop() even if the start failed."""
     name: str
     program: str
-    has_parity = True
+    lacks: frozenset[Feature] = frozenset()
     starts_slowly = False
     setup = "server"  # it runs the groups of rows that name this
     hardware: Any = None  # the group's, for the servers of peers_hardware.py
@@ -62,7 +77,8 @@ class Peer:
         self.cert.parent.mkdir()
         if https:
             run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", self.key,
-                 "-out", self.cert, "-days", "2", "-subj", "/CN=bench", "-addext", "subjectAltName=IP:127.0.0.1"], None)
+                 "-out", self.cert, "-days", "2", "-subj", "/CN=bench", "-addext",
+                 "subjectAltName=" + ",".join(f"IP:{address}" for address in CERTIFIED_ADDRESSES)], None)
         self.launch()
 
     def await_ready(self) -> None:
@@ -93,8 +109,23 @@ class Peer:
     def pids(self) -> list[int]:
         return [process.pid for process in self.processes]
 
-    def hardware_counters(self) -> dict[str, float]:
+    def cpu_seconds(self) -> float:
+        return sum(map(process_seconds, self.pids))
+
+    def own_counters(self) -> dict[str, float]:
+        """Those that only this kind of server or hardware has."""
         return {}
+
+    def await_packing(self) -> None:
+        """For a server that rewrites small objects later."""
+
+    def await_quiet(self) -> None:
+        """Until background work has ended, as far as the server's CPU time shows."""
+        def is_quiet() -> bool:
+            before = self.cpu_seconds()
+            time.sleep(QUIET_SECONDS)
+            return self.cpu_seconds() - before <= QUIET_CPU_SECONDS
+        until(f"{self.name} is idle", is_quiet)
 
     def forget_cached_data(self) -> None:
         raise NotImplementedError
@@ -107,10 +138,11 @@ class Peer:
     def url(self) -> str:
         return self.urls[0]
 
-    def s3(self) -> S3:
+    def s3(self, host: str = "", port: int = 0) -> S3:
+        where = (host or self.hosts[0], port or self.port, self.access, self.secret)
         if not self.https:
-            return S3(self.hosts[0], self.port, self.access, self.secret)
-        s3 = TlsS3("127.0.0.1", self.port, self.access, self.secret)
+            return S3(*where)
+        s3 = TlsS3(*where)
         s3.context = ssl.create_default_context(cafile=self.cert)
         return s3
 
@@ -149,9 +181,27 @@ class Cairn(Peer):
         self.admin = f"127.0.0.1:{free_port()}"
         for disk in self.disks:
             disk.mkdir(exist_ok=True)
-        tls = [f"--tls-cert={self.cert}", f"--tls-key={self.key}"] if self.https else []
-        self.spawn([self.program, "server", "--s3-listen", f"127.0.0.1:{self.port}", "--admin-listen", self.admin, *tls, *self.options,
-                    *self.disks], {"CAIRN_ROOT_ACCESS_KEY": self.access, "CAIRN_ROOT_SECRET_KEY": self.secret})
+        self.spawn([self.program, "server", "--s3-listen", f"127.0.0.1:{self.port}", "--admin-listen", self.admin, *self.tls_options(),
+                    *self.options, *self.disks], {"CAIRN_ROOT_ACCESS_KEY": self.access, "CAIRN_ROOT_SECRET_KEY": self.secret})
+
+    def tls_options(self) -> list[str]:
+        return [f"--tls-cert={self.cert}", f"--tls-key={self.key}"] if self.https else []
+
+    def fetch(self, place: str) -> str:
+        trust = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=self.cert) if self.https else None)
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), trust)
+        with opener.open(f"{'https' if self.https else 'http'}://{place}", timeout=5) as response:
+            return str(response.read().decode())
+
+    def leader_metrics(self) -> str:
+        return self.fetch(f"{self.admin}/metrics")
+
+    def leader_metric(self, name: str) -> float:
+        return float(re.findall(rf"^cairn_{name} (\S+)$", self.leader_metrics(), re.M)[0])
+
+    def await_packing(self) -> None:
+        time.sleep(PACK_LOOK_SECONDS)
+        until("the small objects are packed", lambda: self.leader_metric("pack_backlog_bytes") < PACK_REMAINDER_BYTES)
 
     def lose_disks(self, count: int) -> None:
         """Until the server has noticed, it could still read the files that it has open."""
@@ -196,14 +246,11 @@ class Minio(Peer):
     def spawn_node(self, address: str, disks: list[str]) -> None:
         self.spawn([self.program, "server", "--quiet", "--address", address, "--certs-dir", self.cert.parent, *disks], self.variables())
 
-    @staticmethod
-    def is_healthy(host: str, port: int) -> bool:
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    def is_healthy(self, host: str, port: int) -> bool:
         try:
-            opener.open(f"http://{host}:{port}/minio/health/cluster?maintenance=true", timeout=5).close()
-        except OSError:
+            return bool(self.s3(host, port).request("GET", "/minio/health/cluster", "maintenance=true").status == 200)
+        except (OSError, Broken):
             return False
-        return True
 
     def launch(self) -> None:
         self.spawn_node(f"127.0.0.1:{self.port}", [str(disk) for disk in self.disks])
@@ -220,47 +267,3 @@ class MinioCluster(Minio):
 
     def is_ready(self) -> bool:
         return all(self.is_healthy("127.0.0.1", port) for port in self.ports) and super().is_ready()
-
-
-class SeaweedFs(Peer):
-    """Master, volume server, filer and S3 gateway in one process, with the default of one copy."""
-    name = "SeaweedFS"
-    has_parity = False
-    starts_slowly = True  # its master delays or fails writes for 15 seconds
-    volumes_per_bucket = 7
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.grpc_ports: dict[str, int] = {}
-
-    def install(self) -> str:
-        self.program = os.path.join(conda.programs("seaweedfs"), "weed")
-        return str(run([self.program, "version"], None).split()[2])
-
-    def launch(self) -> None:
-        identity = {"name": "root", "credentials": [{"accessKey": self.access, "secretKey": self.secret}], "actions": ["Admin"]}
-        (self.folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
-        self.grpc_ports = {role: free_port() for role in ("master", "volume", "filer", "s3")}
-        ports = [f"-{role}.port={free_port()}" for role in ("master", "volume", "filer")]
-        ports += [f"-{role}.port.grpc={port}" for role, port in self.grpc_ports.items()]
-        tls = [f"-s3.cert.file={self.cert}", f"-s3.key.file={self.key}"] if self.https else []
-        self.spawn([self.program, "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", *ports, "-master.telemetry=false",
-                    "-master.peers=none", "-volume.max=100", "-filer.localSocket=filer.sock", "-s3", f"-s3.port={self.port}",
-                    "-s3.port.iceberg=0", "-s3.config=s3.json", "-s3.localSocket=s3.sock", *tls], {})
-        until("SeaweedFS listens", lambda: (self.folder / "s3.sock").exists() or self.processes[0].poll() is not None, START_SECONDS)
-
-    def await_volumes(self, bucket: str) -> None:
-        until("the volumes exist", lambda: len(list(self.folder.glob(f"{bucket}_*.vif"))) >= self.volumes_per_bucket, START_SECONDS)
-
-    def await_ready(self) -> None:
-        super().await_ready()
-        self.await_volumes(BUCKET)
-
-    def make_encrypted_bucket(self, bucket: str) -> None:
-        super().make_encrypted_bucket(bucket)
-        self.await_volumes(bucket)
-
-    def stop(self) -> None:
-        super().stop()
-        for role, port in self.grpc_ports.items():
-            Path(f"/tmp/seaweedfs-{role}-grpc-{port}.sock").unlink(missing_ok=True)  # no option moves them

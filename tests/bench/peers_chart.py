@@ -4,15 +4,15 @@ from xml.sax.saxutils import escape
 from tests.bench.peers_results import OURS, REFERENCE, Results, Series, figure, median
 from tests.bench.peers_rows import Row
 
-SERVERS = (OURS, REFERENCE, "SeaweedFS")
-LEGEND = ("Cairn (4+2)", "MinIO (4+2)", "SeaweedFS (one copy)")
+SERVERS = (OURS, REFERENCE, "SeaweedFS", "Garage")
+LEGEND = ("Cairn (4+2)", "MinIO (4+2)", "SeaweedFS", "Garage")
 WIDTH, MARGIN, HEAD_HEIGHT, TITLE_HEIGHT = 880, 16, 40, 32
 RATE_X, CPU_X, BAR_WIDTH, BAR_PITCH, ROW_GAP, LEGEND_PITCH = 240, 570, 195, 12, 11, 112
 STYLE = """text { font: 12px sans-serif; fill: #1f2328 } .title { font-weight: bold } .value { font-size: 10.5px }
 .page { fill: #fff } .rule { stroke: #d0d7de } .range { stroke: #1f2328 }
-.s0 { fill: #2f81f7 } .s1 { fill: #e8913a } .s2 { fill: #afb8c1 }
+.s0 { fill: #2f81f7 } .s1 { fill: #e8913a } .s2 { fill: #afb8c1 } .s3 { fill: #8fc49f }
 @media (prefers-color-scheme: dark) { text { fill: #e6edf3 } .page { fill: #0d1117 } .rule { stroke: #3d444d }
-.range { stroke: #e6edf3 } .s1 { fill: #c9741f } .s2 { fill: #59636e } }"""
+.range { stroke: #e6edf3 } .s1 { fill: #c9741f } .s2 { fill: #59636e } .s3 { fill: #3f7a52 } }"""
 
 
 def text(x: float, y: float, words: str, style: str = "label") -> str:
@@ -62,5 +62,5 @@ def chart(results: Results) -> str:
     shapes.append(text(MARGIN, top + 10, "Bars are medians, and lines span the rounds. Each workload has its own scale.", "value"))
     height = top + 10 + MARGIN
     return "\n".join([f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}">',
-                      "<title>Rate and server CPU time of Cairn, MinIO and SeaweedFS</title>", f"<style>{STYLE}</style>",
+                      "<title>Rate and server CPU time of Cairn and other servers</title>", f"<style>{STYLE}</style>",
                       '<rect class="page" width="100%" height="100%" rx="6"/>', *shapes, "</svg>", ""])

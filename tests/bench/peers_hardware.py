@@ -8,11 +8,14 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from tests.bench.peers import ROOT, Cairn, Minio, Peer
+from tests.bench.usage import thread_seconds
 from tests.harness.process import run
 from tests.harness.waiting import until
 from tests.machines import network, repair_traffic, rig, supervised
+from tests.machines.cluster import ADMIN_PORT
 from tests.machines.distance import apart
 from tests.machines.layout import Layout
+from tests.machines.machine import Machine
 
 S3_PORT = 9000
 DISKS_PER_MACHINE, PARITY = 2, 2
@@ -40,6 +43,7 @@ class Machines:
 @dataclasses.dataclass(frozen=True)
 class Devices:
     """Six loop devices with XFS. With a speed, each stands on the model of tests/bench/hard_disk.c, and otherwise on a plain file."""
+    medium: str  # that Cairn is told, because it cannot know what is behind a loop device
     mib_per_second: int = 0
     seek_ms: int = 0
 
@@ -81,7 +85,7 @@ class OnMachines(OnHardware):
             for machine in self.rig.machines:
                 machine.network.limit_rate(self.hardware.mbit, network.SHORT_QUEUE)
 
-    def hardware_counters(self) -> dict[str, float]:
+    def own_counters(self) -> dict[str, float]:
         return {"link_bytes": sum(machine.network.received_bytes() for machine in self.rig.machines)}
 
     @property
@@ -90,23 +94,44 @@ class OnMachines(OnHardware):
                 for pid in (machine.processes[supervised.SERVER].pid, *supervised.children_of(machine).values())]
 
 
+class ClusterWithTls(supervised.SupervisedCluster):
+    admin_prefix = "https://"
+
+    def __init__(self, server: OnMachines, options: list[str]) -> None:
+        super().__init__(server.rig, options)
+        self.server, self.rig.environment["CAIRN_CA"] = server, str(server.cert)
+
+    def probe(self, machine: Machine, path: str = "/readyz") -> int:
+        return int(self.server.s3(machine.network.client_address, ADMIN_PORT).request("GET", path).status)
+
+
 class CairnMachines(OnMachines, Cairn):
     def launch(self) -> None:
         self.make_rig()
-        self.cluster = supervised.SupervisedCluster(self.rig, [f"--erasure={self.hardware.data_shards}+{PARITY}"])
+        options = [f"--erasure={self.hardware.data_shards}+{PARITY}", *self.tls_options()]
+        self.cluster = ClusterWithTls(self, options) if self.https else supervised.SupervisedCluster(self.rig, options)
         self.cluster.start_all()
         self.cluster.await_complete()
-        follower = self.cluster.in_position("follower")[0].network.client_address
-        self.hosts.sort(key=lambda host: host != follower)  # a single client is not given the leader's short way
+        leader = next(member["name"] for member in self.cluster.query("metadata", "list")["members"] if member["leads"])
+        self.leader = next(machine for machine in self.rig.machines if machine.name == leader)
+        self.hosts.sort(key=lambda host: host == self.leader.network.client_address)  # a single client is not given the leader's short way
+
+    def leader_metrics(self) -> str:
+        return self.fetch(f"{self.leader.network.client_address}:{ADMIN_PORT}/metrics/voter")
+
+    def own_counters(self) -> dict[str, float]:
+        return {**super().own_counters(), "meta_us": thread_seconds(supervised.children_of(self.leader)["metadata"])["meta"] * 1e6,
+                "packed": self.leader_metric("objects_packed_total")}
 
 
 class MinioMachines(OnMachines, Minio):
     def launch(self) -> None:
         self.make_rig()
         self.rig.environment.update(self.variables())
-        disks = [f"http://{machine.network.address}:{S3_PORT}{disk}" for machine in self.rig.machines for disk in machine.disks]
+        scheme = "https" if self.https else "http"  # MinIO encrypts between its machines only if it does so for its clients
+        disks = [f"{scheme}://{machine.network.address}:{S3_PORT}{disk}" for machine in self.rig.machines for disk in machine.disks]
         for machine in self.rig.machines:
-            machine.arguments[supervised.SERVER] = ["server", "--quiet", *disks]
+            machine.arguments[supervised.SERVER] = ["server", "--quiet", "--certs-dir", self.cert.parent, *disks]
             machine.start()
 
     def is_ready(self) -> bool:
@@ -152,7 +177,7 @@ def loop_device(disk: Path, devices: Devices) -> Iterator[str]:
         device = str(run(["losetup", "--find", "--show", image], None)).strip()
         parts.enter_context(open(device, "rb"))
         run(["losetup", "--detach", device], None)  # takes effect at its last close, also if this process is killed
-        Path("/sys/block", Path(device).name, "queue/rotational").write_text("1")
+        Path("/sys/block", Path(device).name, "queue/rotational").write_text("1" if devices.medium == "hdd" else "0")
         run(["mkfs.xfs", "-q", "-K", "-l", "size=64m", device], None)
         disk.mkdir()
         run(["mount", "-o", "noatime", device, disk], None)
@@ -180,14 +205,16 @@ class OnDevices(OnHardware):
         super().launch()
         self.await_ready()
 
-    def hardware_counters(self) -> dict[str, float]:
+    def own_counters(self) -> dict[str, float]:
         rows = [[int(word) for word in Path("/sys/block", Path(device).name, "stat").read_text().split()] for device in self.devices]
         return {"flushes": sum(row[15] for row in rows), "device_read": sum(row[2] for row in rows) * 512,
                 "device_written": sum(row[6] for row in rows) * 512}
 
 
 class CairnDevices(OnDevices, Cairn):
-    options = ("--medium=hdd",)  # it cannot know what is behind a loop device
+    def launch(self) -> None:
+        self.options = (f"--medium={self.hardware.medium}",)
+        super().launch()
 
 
 class MinioDevices(OnDevices, Minio):

@@ -13,7 +13,7 @@ from typing import Any
 
 from tests.bench import warp
 from tests.bench.peers import BUCKET, Peer
-from tests.bench.usage import Watch, process_seconds
+from tests.bench.usage import Watch
 from tests.harness.paths import binary
 from tests.harness.process import run
 
@@ -21,9 +21,12 @@ KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 SMOKE_DIVISOR = 32
 WARM_UP_BYTES_MAX = 32 * MIB
 CLIENT_SECONDS_MAX = 180
+PACKED_BYTES_MAX = 8 * KIB
+LONG_LOAD_FACTOR = 30  # a minute by default
 # Also a file opened so that each write is synced. A call that another thread interrupts is two lines, of which the first counts.
 SYNCS = re.compile(r" (fsync|fdatasync|syncfs)\(| openat\(.*\bO_D?SYNC\b")
 
+Report = dict[str, Any]  # of `cairn bench --json`
 Sample = dict[str, float]  # `amount` of bytes, requests, keys or queries, `seconds`, `server_cpu`, and whatever else the client can tell
 
 
@@ -45,9 +48,9 @@ def require(condition: bool, failure: str) -> None:
 def counters(server: Peer) -> Sample:
     times = os.times()
     lines = [line.split() for pid in server.pids for line in Path(f"/proc/{pid}/io").read_text().splitlines()]
-    return {"seconds": time.monotonic(), "server_cpu": sum(map(process_seconds, server.pids)),
+    return {"seconds": time.monotonic(), "server_cpu": server.cpu_seconds(),
             "client_cpu": times.children_user + times.children_system,
-            "disk_read": sum(int(value) for name, value in lines if name == "read_bytes:"), **server.hardware_counters()}
+            "disk_read": sum(int(value) for name, value in lines if name == "read_bytes:"), **server.own_counters()}
 
 
 def run_client(server: Peer, command: Sequence[str | Path], cwd: Path | None = None) -> str:
@@ -80,42 +83,69 @@ class Load:
     def amount(self, requests: int) -> int:
         return requests * self.size if self.size >= MIB else requests
 
-    def timed(self, server: Peer, settings: Settings, *words: str) -> tuple[Sample, dict[str, Any]]:
-        sample, output = time_client(server, self.command(*words, f"--duration={settings.seconds * 1000:.0f}ms"))
-        report = json.loads(output)
-        require(report["requests"] > 0, "no request succeeded")
-        return {**sample, "amount": self.amount(report["requests"]), "seconds": report["seconds"], "refused": report["refused"],
-                "requests": report["requests"], "bytes": report["requests"] * self.size,
-                "client_cpu": report["client_cpu_seconds"], "p99_ms": report["latency"][report["operation"]]["p99_ms"]}, report
+    def at_gateways(self, server: Peer, urls: list[str], operation: str, prefix: str, *words: str) -> list[Report]:
+        """Runs one client at each of them, with objects of its own."""
+        commands = [self.command(operation, f"{prefix}{place}", f"--endpoint={url}", *words) for place, url in enumerate(urls)]
+        with ThreadPoolExecutor(len(urls)) as pool:
+            return [json.loads(output) for output in pool.map(partial(run_client, server), commands)]
+
+    def settle(self, server: Peer, settings: Settings) -> None:
+        if self.size <= PACKED_BYTES_MAX and not settings.is_smoke:
+            server.await_packing()
+        server.await_quiet()
+
+    def measured(self, server: Peer, urls: list[str], operation: str, *words: str) -> tuple[Sample, list[Report]]:
+        os.sync()  # earlier writes are not part of this load
+        before = counters(server)
+        reports = self.at_gateways(server, urls, operation, *words)
+        requests = sum(report["requests"] for report in reports)
+        require(all(report["requests"] > 0 for report in reports), "no request succeeded")
+        return {**{name: value - before[name] for name, value in counters(server).items()}, "amount": self.amount(requests),
+                "requests": requests, "bytes": requests * self.size, "seconds": max(report["seconds"] for report in reports),
+                "refused": sum(report["refused"] for report in reports),
+                "client_cpu": sum(report["client_cpu_seconds"] for report in reports),
+                "p99_ms": max(report["latency"][operation]["p99_ms"] for report in reports)}, reports
+
+    def timed(self, server: Peer, settings: Settings, *words: str) -> tuple[Sample, list[Report]]:
+        return self.measured(server, server.urls, *words, f"--duration={settings.seconds * 1000:.0f}ms")
 
     def verify(self, server: Peer, prefix: str, count: int) -> None:
-        report = json.loads(run_client(server, self.command("get", prefix, "--prepared", "--verify", f"--objects={count}")))
-        require_length(report, self.size)
+        require_length(self.at_gateways(server, server.urls, "get", prefix, "--prepared", "--verify", f"--objects={count}"), self.size)
 
     def fill(self, server: Peer, settings: Settings) -> int:
-        """Writes the objects that are to be read, unless an earlier row has done so. Returns their number."""
+        """Writes the objects that are to be read, unless an earlier row has done so. Returns their number for each gateway."""
         count, mark = settings.scaled(self.objects), server.folder / f"filled-{self.bucket}-{self.size}-{self.sign}"
         if not mark.exists():
-            run_client(server, self.command("put", "read", f"--objects={count}"))
+            self.at_gateways(server, server.urls, "put", "read", f"--objects={count}")
+            self.settle(server, settings)
             mark.touch()
         return count
 
     def put(self, server: Peer, settings: Settings) -> Sample:
-        """A few PUTs come first, so that the server's memory has grown before the clock starts."""
+        """A few PUTs come first, so that the server's memory has grown before the clock starts.
+
+        The server's CPU time includes the background work that the load has left behind.
+        """
         warm_up = dataclasses.replace(self, size=settings.scaled(min(self.size, WARM_UP_BYTES_MAX)), sign="unsigned")
-        run_client(server, warm_up.command("put", "warm", f"--objects={self.connections}"))
-        sample, report = self.timed(server, settings, "put", "written")
-        self.verify(server, "written", min(self.connections, report["requests"]))
+        warm_up.at_gateways(server, server.urls, "put", "warm", f"--objects={self.connections}")
+        sample, reports = self.timed(server, settings, "put", "written")
+        cpu_at_end = server.cpu_seconds()
+        self.settle(server, settings)
+        sample["server_cpu"] += server.cpu_seconds() - cpu_at_end
+        self.verify(server, "written", min(self.connections, *(report["requests"] for report in reports)))
         return sample
+
+    def put_long(self, server: Peer, settings: Settings) -> Sample:
+        return self.put(server, dataclasses.replace(settings, seconds=settings.seconds * LONG_LOAD_FACTOR))
 
     def get(self, server: Peer, settings: Settings, range_bytes: int = 0) -> Sample:
         """Bytes are compared in a pass of their own, which also fills the page cache. The timed pass checks lengths."""
         count = self.fill(server, settings)
         self.verify(server, "read", count)
         ranges = [f"--range-size={range_bytes}", "--range-order=sequential"] if range_bytes else []
-        sample, report = self.timed(server, settings, "get", "read", "--prepared", f"--objects={count}", *ranges)
-        require_length(report, range_bytes or self.size)
-        return {**sample, "amount": report["requests"] * range_bytes} if range_bytes else sample
+        sample, reports = self.timed(server, settings, "get", "read", "--prepared", f"--objects={count}", *ranges)
+        require_length(reports, range_bytes or self.size)
+        return {**sample, "amount": sample["requests"] * range_bytes} if range_bytes else sample
 
     def get_encrypted(self, server: Peer, settings: Settings) -> Sample:
         server.make_encrypted_bucket("encrypted")
@@ -129,17 +159,9 @@ class Load:
     def at_once(self, server: Peer, operation: str, count: int, urls: list[str]) -> Sample:
         """At each of those gateways, a client transfers `count` objects of its own, each once."""
         words = [f"--objects={count}", *(["--prepared", "--verify"] if operation == "get" else [])]
-        os.sync()
-        before = counters(server)
-        with ThreadPoolExecutor(len(urls)) as pool:
-            commands = [self.command(operation, f"once{place}", f"--endpoint={url}", *words) for place, url in enumerate(urls)]
-            reports = [json.loads(output) for output in pool.map(partial(run_client, server), commands)]
-        requests = sum(report["requests"] for report in reports)
-        require(requests == count * len(urls), f"only {requests} requests succeeded")
-        return {**{name: value - before[name] for name, value in counters(server).items()}, "amount": self.amount(requests),
-                "requests": requests, "bytes": requests * self.size, "seconds": max(report["seconds"] for report in reports),
-                "refused": sum(report["refused"] for report in reports),
-                "p99_ms": max(report["latency"][operation]["p99_ms"] for report in reports)}
+        sample, _ = self.measured(server, urls, operation, "once", *words)
+        require(sample["requests"] == count * len(urls), f"only {sample['requests']} requests succeeded")
+        return sample
 
     def once(self, operation: str, server: Peer, settings: Settings) -> Sample:
         """A fixed amount of work on limited hardware. A single connection uses one gateway, and more use all. GETs are cold on devices."""
@@ -158,7 +180,7 @@ class Load:
     def list_keys(self, server: Peer, settings: Settings) -> Sample:
         """With --objects=1, every page starts after the first key."""
         page_keys = self.fill(server, settings) - 1
-        sample, report = self.timed(server, settings, "list", "read", "--prepared", "--objects=1", "--concurrency=4")
+        sample, (report,) = self.timed(server, settings, "list", "read", "--prepared", "--objects=1", "--concurrency=4")
         require(report["keys_listed"] == report["requests"] * page_keys, f"the pages did not have {page_keys} keys each")
         return {**sample, "amount": report["keys_listed"]}
 
@@ -187,6 +209,7 @@ class Load:
                 "p99_ms": result.percentile(99) * 1e3}
 
 
-def require_length(report: dict[str, Any], size: int) -> None:
-    received = report["received_mib_per_second"] * MIB / report["requests_per_second"]  # both have six digits
-    require(abs(received / size - 1) < 2e-5, f"responses had {received:.0f} bytes on average instead of {size}")
+def require_length(reports: list[Report], size: int) -> None:
+    for report in reports:
+        received = report["received_mib_per_second"] * MIB / report["requests_per_second"]  # both have six digits
+        require(abs(received / size - 1) < 2e-5, f"responses had {received:.0f} bytes on average instead of {size}")

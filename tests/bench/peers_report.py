@@ -129,8 +129,8 @@ def introduction(results: Results) -> list[str]:
     clients = ", ".join(["`cairn bench`", *(f"{name} {version}" for name, version in results.clients.items())])
     return [*lines, f"Rounds: {rounds}, with {results.seconds:g} s for each generated load. Clients: {clients}.",
             "Figures are medians, and ranges go from the lowest round to the highest. Ratios are Cairn's figure divided by the other",
-            "server's in the same round. Cairn and MinIO use 4+2 erasure coding, and SeaweedFS keeps one copy.",
-            "A ratio without a range comes from a single round.", "",
+            "server's in the same round. Cairn and MinIO use 4+2 erasure coding. SeaweedFS and Garage keep one copy, or three on",
+            "three machines. A ratio without a range comes from a single round.", "",
             "![Rate and server CPU time of each workload](peers.svg)", ""]
 
 

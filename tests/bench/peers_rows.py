@@ -5,7 +5,7 @@ from functools import partial
 from typing import NamedTuple
 
 from tests.bench import peers_apps
-from tests.bench.peers import Peer
+from tests.bench.peers import Feature, Peer
 from tests.bench.peers_hardware import Devices, Machines, replace_machine
 from tests.bench.peers_loads import GIB, KIB, MIB, Load, Sample, Settings
 
@@ -48,7 +48,7 @@ class Row:
     floor: Steps | None = None
     target: Target | None = None
     unit: Unit = BYTES
-    needs_parity: bool = False
+    needs: Feature | None = None
     quotients: tuple[Quotient, ...] = ()
 
 
@@ -93,7 +93,7 @@ PUT_HTTP = Row("PUT 10 MiB, HTTP", LARGE.put, put_steps(8), Target(2, 0.45))
 PUT_SINGLE = Row("One PUT of 256 MiB", SINGLE.put, put_steps(1), Target(1.5, 0.8))
 GET_CLUSTER = Row("Cluster: GET 10 MiB", LARGE.get, plus(GET, inner_hop(1)), Target(1.5, 0.6))
 PUT_CLUSTER = Row("Cluster: PUT 10 MiB", LARGE.put, plus(put_steps(8), inner_hop(STORED)), Target(2, 0.55))
-GET_ENCRYPTED = Row("GET 10 MiB, encrypted", LARGE.get_encrypted, plus(GET, {"object cipher": 1}))
+GET_ENCRYPTED = Row("GET 10 MiB, encrypted", LARGE.get_encrypted, plus(GET, {"object cipher": 1}), needs=Feature.SSE_S3)
 
 APPLICATIONS = Group("Applications", is_https=True, rows=[
     Row("aws s3 cp, upload of 2 GiB", peers_apps.aws_upload),
@@ -110,7 +110,7 @@ GROUPS = [
         PUT_HTTP,
         Row("PUT 10 MiB, HTTP, signed body", LARGE_SIGNED.put, put_steps(8, "SHA-256"), PUT_HTTP.target),
         PUT_SINGLE,
-        Row("GET 10 MiB, two disks lost", LARGE.get_degraded, plus(GET, DECODE), needs_parity=True)]),
+        Row("GET 10 MiB, two disks lost", LARGE.get_degraded, plus(GET, DECODE), needs=Feature.PARITY)]),
     Group("Large objects", [GET_CLUSTER, PUT_CLUSTER], setup="cluster"),
     Group("Small objects", [
         Row("GET 4 KiB", SMALL.get, unit=REQUESTS),
@@ -122,7 +122,7 @@ GROUPS = [
     APPLICATIONS,
 ]
 
-FLUSHES = Quotient("device flushes per PUT", "flushes", "requests", at_most=0.6, is_relative=True)
+FLUSHES = Quotient("device flushes per PUT", "flushes", "requests", is_relative=True)
 WRITTEN = Quotient("bytes written per byte", "device_written", "bytes")
 READ = Quotient("bytes read per byte", "device_read", "bytes")
 LINK_BYTES = Quotient("bytes between machines per byte", "link_bytes", "bytes")
@@ -133,6 +133,11 @@ def once_row(name: str, operation: str, load: Load, target: Target | None, *quot
     return Row(name, partial(load.once, operation), target=target, unit=BYTES if load.size >= MIB else REQUESTS, quotients=quotients)
 
 
+def flush_rows(medium: str, flushes_max: float) -> list[Row]:
+    return [once_row(f"XFS on {medium}: PUT {size}", "put", load, None, FLUSHES._replace(at_most=flushes_max), WRITTEN)
+            for size, load in (("512 KiB", Load(512 * KIB, 8, 600)), ("4 MiB", Load(4 * MIB, 8, 120)))]
+
+
 def hard_disk_rows(size: str, load: Load) -> list[Row]:
     return [once_row(f"Hard disks: PUT {size}", "put", load, Target(2), SHARE._replace(at_least=0.8), WRITTEN),
             once_row(f"Hard disks: cold GET {size}", "get", load, Target(2), SHARE._replace(at_least=0.8), READ)]
@@ -141,9 +146,21 @@ def hard_disk_rows(size: str, load: Load) -> list[Row]:
 REPAIR = Group("Repair", setup="repair", rows=[
     Row("Replacing one machine of three", replace_machine, quotients=(LINK_BYTES._replace(at_most=2.1),))])
 FAR_LOAD, LINK_LOAD = Load(256 * MIB, 1, 2), Load(16 * MIB, 4, 16)
+THREE_MACHINES = "Three machines"  # the only hardware on which all servers are measured
+THREE_SMALL, THREE_LARGE = Load(4 * KIB, 12, 1500, "payload"), Load(10 * MIB, 3, 8, "payload")  # at each machine
 HARDWARE_GROUPS = [
-    Group("Machines", setup="machines", hardware=Machines(3), rows=[
-        Row("Three machines: GET 10 MiB", LARGE.get, target=Target(cpu=0.75))]),
+    Group(THREE_MACHINES, setup="machines", hardware=Machines(3), rows=[
+        Row("Three machines: GET 4 KiB", THREE_SMALL.get, target=Target(12), unit=REQUESTS, quotients=(
+            Quotient("bytes between machines per GET", "link_bytes", "requests", at_most=7 * KIB),)),
+        Row("Three machines: GET 10 MiB", THREE_LARGE.get, target=Target(1.3, 0.7), quotients=(LINK_BYTES,)),
+        Row("Three machines: PUT 128 KiB", Load(128 * KIB, 6, 0, "payload").put, target=Target(4), unit=REQUESTS),
+        Row("Three machines: PUT 1 MiB", Load(MIB, 3, 0, "payload").put, target=Target(2.5)),
+        Row("Three machines: PUT 10 MiB", THREE_LARGE.put),
+        Row("Three machines: PUT 4 KiB", THREE_SMALL.put_long, target=Target(12), unit=REQUESTS, quotients=(
+            Quotient("share packed when the load ends", "packed", "requests", at_least=0.9),
+            Quotient("µs of the leader's `meta` thread per PUT", "meta_us", "requests")))]),
+    Group(THREE_MACHINES, setup="machines", hardware=Machines(3), is_https=True, rows=[
+        Row("Three machines: GET 10 MiB, HTTPS", THREE_LARGE.get, target=Target(2))]),
     Group("Machines", setup="machines", hardware=Machines(3, round_trip_ms=30), rows=[
         once_row("30 ms apart: one PUT", "put", FAR_LOAD, Target(1.5)),
         once_row("30 ms apart: one GET", "get", FAR_LOAD, Target(1.2))]),
@@ -152,10 +169,9 @@ HARDWARE_GROUPS = [
         once_row("Four at 200 Mbit/s: GET", "get", LINK_LOAD, None, SHARE._replace(at_least=0.9), LINK_BYTES)]),
     Group("Machines", setup="machines", hardware=Machines(3, mbit=200), rows=[
         once_row("Three at 200 Mbit/s: GET", "get", LINK_LOAD, None, SHARE, LINK_BYTES._replace(at_most=0.52))]),  # with packet headers
-    Group("Disks", setup="devices", hardware=Devices(), rows=[
-        once_row("XFS: PUT 512 KiB", "put", Load(512 * KIB, 8, 600), None, FLUSHES, WRITTEN),
-        once_row("XFS: PUT 4 MiB", "put", Load(4 * MIB, 8, 120), None, FLUSHES, WRITTEN)]),
-    Group("Disks", setup="devices", hardware=Devices(mib_per_second=100, seek_ms=12), rows=[
+    Group("Disks", setup="devices", hardware=Devices("ssd"), rows=flush_rows("flash", 0.7)),
+    Group("Disks", setup="devices", hardware=Devices("hdd"), rows=flush_rows("hard disks", 0.6)),
+    Group("Disks", setup="devices", hardware=Devices("hdd", mib_per_second=100, seek_ms=12), rows=[
         *hard_disk_rows("128 KiB", Load(128 * KIB, 8, 200)), *hard_disk_rows("512 KiB", Load(512 * KIB, 8, 160)),
         *hard_disk_rows("4 MiB", Load(4 * MIB, 8, 80)), *hard_disk_rows("64 MiB", Load(64 * MIB, 8, 16))]),
 ]

@@ -20,6 +20,7 @@ class Cluster:
 
     storage_port: int
     health_port: int      # of the gateway's health checks
+    admin_prefix = ""     # "https://" if the admin ports have a certificate
     storage_process: str  # the process that an operator restarts in order to restart a storage node
 
     def __init__(self, rig, machines, admin_machines):
@@ -32,7 +33,7 @@ class Cluster:
     def try_command(self, *words, through=None):
         """A frozen machine is left out, because it accepts the connection and a command never sends its request twice."""
         through = through or [machine for machine in self.admin_machines if not machine.is_frozen] or self.admin_machines
-        addresses = ",".join(f"{machine.network.client_address}:{ADMIN_PORT}" for machine in through)
+        addresses = ",".join(f"{self.admin_prefix}{machine.network.client_address}:{ADMIN_PORT}" for machine in through)
         environment = {**self.rig.environment, "CAIRN_ACCESS_KEY": ACCESS_KEY, "CAIRN_SECRET_KEY": SECRET_KEY}
         return subprocess.run([self.rig.program, *words, "--admin", addresses], env=environment, stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=2 * PATIENCE_SECONDS, check=False)
