@@ -47,6 +47,7 @@ struct server_s3 {
     struct edge_watch *edge_watch;
     struct loop *loops[SERVER_LOOPS_MAX];
     unsigned loop_count;
+    bool has_own_links;                /* common/rpc/rpc_own_links.h */
     struct executor *hashing;          /* for hash_feed_use_pool() */
     struct fair_lane *costly_lane;     /* gateway/request/request_offload.h */
     struct minio_door *minio;          /* between the port and the gateway */

@@ -169,7 +169,7 @@ static void write_recoded(struct shard_copy *copy)
         struct slice cell = read_unit_cell(copy->unit, piece.cell, piece.stripe, &buffer);
         size_t taken = 0;
         if (copy->batch == NULL) {
-            copy->batch = write_batch_new(&copy->geometry, copy->next_stripe, write_batch_cells(&copy->geometry));
+            copy->batch = write_batch_new(&copy->geometry, copy->next_stripe, write_batch_cells(&copy->geometry), 0);
         }
         if (write_batch_fill(copy->batch, copy->next_offset, slice_of(cell.data + piece.offset, piece.length), true, &taken) != ERRC_OK) {
             copy_fail(copy, ERRC_INTERNAL, "encoded cells do not decode");

@@ -27,6 +27,8 @@
 #define LEVEL_SITES       13u /* what sites record for a restore and for a rejoin */
 #define LEVEL_REWRITES    13u /* rewrites that weaken data are refused, partly used extents are counted, and so is a job's last page */
 #define LEVEL_MINIO_TOOLS 13u /* adapted policies keep their written text; the settings of MinIO's static key and allowed origins */
+#define LEVEL_CELL_PARTS    13u /* a read of a shard may ask for a part of one cell */
+#define LEVEL_SHARED_MEMORY 13u /* a gateway and a storage node on one machine exchange shards through shared memory */
 
 unsigned level_ours(void);
 

@@ -1,6 +1,7 @@
 #include "common/io/local_socket.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <stdint.h>
@@ -130,6 +131,44 @@ int local_socket_connect(const struct sockaddr *port)
         fd = connect_to("0.0.0.0", name.port);
     }
     return fd >= 0 ? fd : connect_to("::", name.port);
+}
+
+/* ---- descriptors ---- */
+
+union one_descriptor {
+    struct cmsghdr header;
+    char bytes[CMSG_SPACE(sizeof(int))];
+};
+
+/* A Unix socket takes so few bytes all at once, or not at all. */
+bool local_socket_send_descriptor(int fd, int descriptor, const void *bytes, size_t len)
+{
+    union one_descriptor control = { .bytes = { 0 } };
+    struct iovec part = { .iov_base = (void *)(uintptr_t)bytes, .iov_len = len };
+    const struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof(control) };
+    control.header.cmsg_len = CMSG_LEN(sizeof(int));
+    control.header.cmsg_level = SOL_SOCKET;
+    control.header.cmsg_type = SCM_RIGHTS;
+    memcpy(control.bytes + CMSG_LEN(0), &descriptor, sizeof(int));
+    return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+}
+
+/* The control buffer is cut to one descriptor, so the kernel installs no more. */
+bool local_socket_peek_descriptor(int fd, int *ret_descriptor)
+{
+    union one_descriptor control = { .bytes = { 0 } };
+    char byte;
+    struct iovec part = { .iov_base = &byte, .iov_len = 1 };
+    struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = CMSG_LEN(sizeof(int)) };
+    *ret_descriptor = -1;
+    if (recvmsg(fd, &message, MSG_PEEK | MSG_DONTWAIT | MSG_CMSG_CLOEXEC) < 0) {
+        return errno != EAGAIN && errno != EINTR;
+    }
+    if (control.header.cmsg_len == CMSG_LEN(sizeof(int)) && control.header.cmsg_level == SOL_SOCKET &&
+        control.header.cmsg_type == SCM_RIGHTS) {
+        memcpy(ret_descriptor, control.bytes + CMSG_LEN(0), sizeof(int));
+    }
+    return true;
 }
 
 /* ---- the binding ---- */

@@ -22,6 +22,11 @@ int local_socket_connect(const struct sockaddr *port);
 /* Prepares an accepted socket. False: the peer is another user's. */
 bool local_socket_adopt(int fd, int *ret_pid);
 
+/* Sends a few bytes, and a copy of the descriptor with them. False: nothing was sent. */
+bool local_socket_send_descriptor(int fd, int descriptor, const void *bytes, size_t len);
+/* A copy of the descriptor that comes with the next byte, or -1. The byte stays. False: no byte has come yet. */
+bool local_socket_peek_descriptor(int fd, int *ret_descriptor);
+
 /* A text that is the same at both ends of one connection, and at no end of any other while its client lives. False: there is none. */
 bool local_socket_binding(int fd, bool is_server, char ret_text[LOCAL_BINDING_BYTES]);
 

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #define GATHER_BYTES 4096u             /* smaller parts share a record, copied */
 #define SENDS_MAX 8                    /* blocks in a row, before other streams of the loop have their turn */
@@ -178,6 +179,7 @@ struct tls_stream *stream_create(struct loop *loop, struct tls_context *context,
     struct tls_stream *self = mem_zalloc(sizeof(*self));
     (void)pthread_once(&bio_once, bio_method_create);
     self->loop = loop;
+    self->descriptor = -1;
     self->turn.run = stream_turn;
     self->linger.task.run = on_linger;
     list_init(&self->writes);
@@ -207,6 +209,9 @@ static void stream_release(struct tls_stream *self)
 {
     if (!self->tcp_closed || self->turn_posted) {
         return;
+    }
+    if (self->descriptor >= 0) {
+        (void)close(self->descriptor);
     }
     SSL_free(self->ssl);
     tls_records_done(&self->records);
@@ -713,6 +718,10 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
     struct tls_stream *self = handle->data;
     (void)suggested;
     ASSERT(input_is_wanted(self));
+    int fd = -1;
+    if (self->awaits_descriptor && uv_fileno(handle, &fd) == 0) { /* libuv's read would drop it */
+        self->awaits_descriptor = !local_socket_peek_descriptor(fd, &self->descriptor);
+    }
     size_t room;
     uint8_t *target = plain_target(self, &room);
     if (target != NULL) {
@@ -826,6 +835,30 @@ void stream_connected(struct tls_stream *self)
 bool tls_stream_is_local(const struct tls_stream *self)
 {
     return self->is_local;
+}
+
+bool tls_stream_is_plain(const struct tls_stream *self)
+{
+    return self->is_plain;
+}
+
+bool tls_stream_send_descriptor(struct tls_stream *self, int descriptor, struct slice bytes)
+{
+    int fd = -1;
+    return self->is_plain && self->state == STREAM_OPEN && tls_stream_waiting_bytes(self) == 0 &&
+           uv_fileno((const uv_handle_t *)&self->tcp, &fd) == 0 && local_socket_send_descriptor(fd, descriptor, bytes.data, bytes.len);
+}
+
+void tls_stream_await_descriptor(struct tls_stream *self)
+{
+    self->awaits_descriptor = self->is_plain && self->descriptor < 0;
+}
+
+int tls_stream_take_descriptor(struct tls_stream *self)
+{
+    const int descriptor = self->descriptor;
+    self->descriptor = -1;
+    return descriptor;
 }
 
 const char *tls_stream_address(const struct tls_stream *self)

@@ -98,6 +98,14 @@ void tls_stream_finish(struct tls_stream *stream);
 
 const char *tls_stream_address(const struct tls_stream *stream); /* of the peer: "ADDR:PORT", or "local:PID" */
 bool tls_stream_is_local(const struct tls_stream *stream);       /* on a Unix socket */
+/* Whether the bytes are not encrypted. Only then can a descriptor be sent: the handshake has shown who will get it. */
+bool tls_stream_is_plain(const struct tls_stream *stream);
+/* Sends a few bytes at once, with a copy of the descriptor. False: nothing was sent, because other bytes wait or the system refuses. */
+bool tls_stream_send_descriptor(struct tls_stream *stream, int descriptor, struct slice bytes);
+/* The next bytes that the peer sends may bring a descriptor. All others are dropped. */
+void tls_stream_await_descriptor(struct tls_stream *stream);
+/* Gives that descriptor, or -1. */
+int tls_stream_take_descriptor(struct tls_stream *stream);
 /* Who the peer's verified certificate names. NOT_FOUND if it has shown none, DENIED if it names nobody. */
 MUST_CHECK enum errc tls_stream_peer(const struct tls_stream *stream, struct certificate_identity *ret, struct error *e);
 

@@ -27,6 +27,8 @@ struct tls_stream {
     uv_tcp_t tcp;        /* libuv takes any stream socket for one */
     bool is_local;       /* it is a Unix socket */
     bool is_plain;       /* the handshake has agreed on doing without records */
+    bool awaits_descriptor;
+    int descriptor;             /* that the peer has sent and the owner has not taken, or -1 */
     SSL *ssl;                   /* does the handshake */
     struct tls_records records; /* and these the rest */
     char address[TLS_ADDRESS_BYTES];

@@ -55,10 +55,13 @@ struct rpc_call {
     uint64_t deadline_ns;                       /* env_now_ns base; 0 = none */
     struct rpc_progress progress;
     uint64_t order;                             /* not 0: reaches the service after earlier calls of this number in the same lane */
+    bool keeps_to_own_link;                     /* with `order`: rpc_own_link_is_chosen() was true before the first of those calls */
+    uint32_t reply_bytes;                       /* not 0: the reply is expected to have one payload of this length */
     struct executor *reply_to;
     void (*done)(struct rpc_call *call);
     void *data;                                 /* the caller's */
     const struct rpc_peer *peer;                /* NULL: of this process. Valid until done */
+    struct buffer *reply_room;                  /* NULL, or the caller's memory: as the reply's one payload, it is not copied. Borrowed */
 
     /* reply, set by the service before rpc_call_finish() */
     enum errc status;
@@ -97,6 +100,8 @@ static inline void rpc_call_start(struct rpc_channel *channel, struct rpc_call *
 
 /* The service's last act on a call: posts done to reply_to. error.code must equal status if set. */
 void rpc_call_finish(struct rpc_call *call, enum errc status);
+/* The same with OK for a list of calls, linked by `next`. Each executor is woken once, and gets its calls in their order. */
+void rpc_calls_succeed(struct rpc_call *calls);
 /* The caller's last act: frees the reply message and drops the reply payload references. */
 void rpc_call_release(struct rpc_call *call);
 

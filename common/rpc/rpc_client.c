@@ -11,6 +11,8 @@
 
 #define SMALL_CONNECTIONS 1
 #define BULK_CONNECTIONS  8 /* at most: another is opened only while all have a call */
+#define GATHERED_CALLS_MAX 32
+#define GATHERED_BYTES_MAX (512u << 10)
 #define SLOTS_FIRST       16
 #define CALLS_MAX 8192
 #define BYTES_MAX (256u << 20)
@@ -58,6 +60,7 @@ static void call_finish(struct client_call *self, enum errc status)
     struct rpc_client *client = self->client;
     struct rpc_call *call = self->call;
     self->call = NULL;
+    sharing_end(self, false);
     timer_stop(client->executor, &self->timer);
     client->slots[self->slot] = NULL;
     client->slots_free[client->slots_free_count++] = self->slot;
@@ -99,6 +102,7 @@ void client_call_reply(struct client_call *self, struct rpc_frame *frame)
     call->served.us = frame->header.served_us;
     progress_answered(self->link, self);
     client_call_detach(self);
+    sharing_end(self, true);
     enum errc status = (enum errc)frame->header.status;
     if (status != ERRC_OK) {
         (void)error_set(&call->error, status, "%s", frame->text);
@@ -183,6 +187,13 @@ static bool link_is_freer(const struct link *a, const struct link *b, const stru
     return load_a != load_b ? load_a < load_b : a->last_call_id < b->last_call_id;
 }
 
+/* Short calls stay together on the first link that has only a few of them, so that they share packets and system calls. */
+static bool link_gathers(const struct link *link, const struct client_call *call)
+{
+    return link->lane == &link->client->lanes[RPC_LANE_BULK] && !call->is_long && link->long_count == 0 &&
+           link->call_count < GATHERED_CALLS_MAX && link->call_bytes < GATHERED_BYTES_MAX;
+}
+
 /*
  * The ready link with the least load. Equals take turns, which spreads the work over the server's loops. A lane without calls uses its
  * first link, so that the others close when they are no longer needed. Those with an older certificate than ours are retired.
@@ -199,6 +210,8 @@ static struct link *lane_pick(struct lane *lane, struct rpc_client *client, cons
             if (link->state == LINK_READY) {
                 link_retire(link);
             }
+        } else if (link->state == LINK_READY && link_gathers(link, call)) {
+            return link;
         } else if (link->state == LINK_READY) {
             first = first != NULL ? first : link;
             if (best == NULL || link_is_freer(link, best, call)) {
@@ -225,6 +238,19 @@ static bool can_connect(const struct rpc_client *client)
 {
     return !client->destroying && client->link_total < RETIRED_MAX + client->config.small_connections + client->config.bulk_connections &&
            (client->backoff_ms == 0 || env_now_ns(client->config.env) >= client->next_try_ns);
+}
+
+bool client_is_connected(struct rpc_client *client, bool connects)
+{
+    const struct client_call short_call = { .is_long = false };
+    struct lane *small = &client->lanes[RPC_LANE_SMALL];
+    if (lane_pick(small, client, &short_call) != NULL || lane_pick(&client->lanes[RPC_LANE_BULK], client, &short_call) != NULL) {
+        return true;
+    }
+    if (connects && !lane_is_connecting(small) && can_connect(client)) {
+        link_create(client, small);
+    }
+    return false;
 }
 
 static void lane_fail(struct lane *lane, enum errc code, const char *what, const struct error *reason)
@@ -273,7 +299,7 @@ void lane_pump(struct lane *lane, struct rpc_client *client)
             continue;
         }
         link = lane_pick(lane, client, call);
-        bool wants_more = link == NULL || (link->call_count > 0 && lane->link_count < lane->links_max);
+        bool wants_more = link == NULL || (link->call_count > 0 && !link_gathers(link, call) && lane->link_count < lane->links_max);
         if (wants_more && !lane_is_connecting(lane)) {
             if (can_connect(client)) {
                 link_create(client, lane);
@@ -317,6 +343,7 @@ void client_link_lost(struct rpc_client *client, struct link *link, const struct
         bool once = call->info == NULL || call->info->retry == RPC_RETRY_ONCE;
         call->link = NULL;
         ASSERT(!call->writing); /* the stream has given all writes back */
+        sharing_end(call, false);
         if (client->destroying) {
             call_fail(call, ERRC_CANCELED, "the client was closed", NULL);
         } else if (sent && (once || call->repeated)) {
@@ -348,31 +375,39 @@ uint32_t client_left_ms(struct rpc_client *client, uint64_t deadline_ns)
     return left_ms < UINT32_MAX ? (uint32_t)left_ms : UINT32_MAX;
 }
 
-/* Makes the frame; link_send() completes its header. */
-static enum errc call_frame(struct client_call *self, struct error *e)
+/* link_send() completes its header. */
+enum errc client_call_frame(struct client_call *self, unsigned payload_count, struct error *e)
+{
+    const struct rpc_frame_parts parts = { SLICE_EMPTY, self->call->head, self->payloads, payload_count };
+    enc_reset(&self->prefix);
+    const enum errc rc = rpc_frame_prefix(&self->header, &parts, &self->prefix, e);
+    self->parts[0] = enc_slice(&self->prefix);
+    self->write = (struct tls_write){ .parts = self->parts, .count = payload_count + 2, .done = on_written };
+    return rc;
+}
+
+/* The frame may outlive the caller. */
+static enum errc call_copy(struct client_call *self, struct error *e)
 {
     const struct rpc_call *call = self->call;
     self->header = (struct rpc_frame_header){
-        .version = RPC_PROTOCOL_MAX, .kind = RPC_FRAME_REQUEST, .call_id = self->id, .method = call->method,
+        .version = RPC_PROTOCOL_MAX,
+        .kind = RPC_FRAME_REQUEST,
+        .call_id = self->id,
+        .method = call->method,
     };
-    struct rpc_frame_parts parts = { SLICE_EMPTY, call->head, call->payloads, call->payload_count };
-    enum errc rc = rpc_frame_prefix(&self->header, &parts, &self->prefix, e);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    if (call->head.len > 0) {
-        self->head = mem_alloc(call->head.len);
-        memcpy(self->head, call->head.data, call->head.len);
-    }
-    self->parts[0] = enc_slice(&self->prefix);
-    self->parts[1] = slice_of(self->head, call->head.len);
     for (unsigned i = 0; i < call->payload_count; i++) {
         self->payloads[i] = buffer_ref(call->payloads[i]);
         self->parts[i + 2] = buffer_slice(call->payloads[i]);
     }
     self->payload_count = call->payload_count;
-    self->write = (struct tls_write){ .parts = self->parts, .count = call->payload_count + 2, .done = on_written };
-    return ERRC_OK;
+    const enum errc rc = client_call_frame(self, call->payload_count, e);
+    if (rc == ERRC_OK && call->head.len > 0) {
+        self->head = mem_alloc(call->head.len);
+        memcpy(self->head, call->head.data, call->head.len);
+        self->parts[1] = slice_of(self->head, call->head.len);
+    }
+    return rc;
 }
 
 static uint64_t call_bytes(const struct rpc_call *call)
@@ -438,7 +473,7 @@ static void call_begin(struct rpc_client *client, struct rpc_call *call)
     client->client_calls++;
     (void)atomic_fetch_add(&client->calls, 1);
     (void)atomic_fetch_add(&client->bytes, bytes);
-    rc = call_frame(self, &call->error);
+    rc = call_copy(self, &call->error);
     if (rc != ERRC_OK) {
         call_finish(self, rc);
         return;
@@ -464,7 +499,7 @@ static void on_call(struct task *task)
 
 static void client_call(struct rpc_channel *channel, struct rpc_call *call)
 {
-    struct rpc_client *client = container_of(channel, struct rpc_client, channel);
+    struct rpc_client *client = family_choose(container_of(channel, struct rpc_client, channel), call);
     call->service_data = client;
     call->task.run = on_call;
     executor_post(client->executor, &call->task);
@@ -473,6 +508,11 @@ static void client_call(struct rpc_channel *channel, struct rpc_call *call)
 /* ---- life ---- */
 
 static const struct rpc_channel_vt channel_vt = { client_call };
+
+struct rpc_client *client_of_channel(struct rpc_channel *channel)
+{
+    return channel != NULL && channel->vt == &channel_vt ? container_of(channel, struct rpc_client, channel) : NULL;
+}
 
 struct rpc_client *rpc_client_create(const struct rpc_client_config *config)
 {
@@ -490,6 +530,7 @@ struct rpc_client *rpc_client_create(const struct rpc_client_config *config)
     self->executor = loop_executor(config->loop);
     self->address = mem_strdup(config->address);
     self->config.address = self->address;
+    self->family = config->allows_own_links ? family_create(config) : NULL;
     self->hello = rpc_hello_ours(config->cluster, config->self);
     self->lanes[RPC_LANE_SMALL].links_max = self->config.small_connections;
     self->lanes[RPC_LANE_BULK].links_max = self->config.bulk_connections;
@@ -523,14 +564,11 @@ struct client_move {
     char *address;
 };
 
-static void on_move(struct task *task)
+void client_move_now(struct rpc_client *self, char *address)
 {
-    struct client_move *move = container_of(task, struct client_move, task);
-    struct rpc_client *self = move->client;
     mem_free(self->address);
-    self->config.address = self->address = move->address;
+    self->config.address = self->address = address;
     self->backoff_ms = 0;
-    mem_free(move);
     for (unsigned i = 0; i < RPC_LANE_COUNT; i++) {
         struct list *links = &self->lanes[i].links;
         for (struct list *node = links->next; node != links;) {
@@ -543,8 +581,18 @@ static void on_move(struct task *task)
     }
 }
 
+static void on_move(struct task *task)
+{
+    struct client_move *move = container_of(task, struct client_move, task);
+    client_move_now(move->client, move->address);
+    mem_free(move);
+}
+
 void rpc_client_move(struct rpc_client *self, const char *address)
 {
+    if (self->family != NULL) {
+        family_move(self->family, address);
+    }
     struct client_move *move = mem_alloc(sizeof(*move));
     *move = (struct client_move){ .task.run = on_move, .client = self, .address = mem_strdup(address) };
     executor_post(self->executor, &move->task);
@@ -571,6 +619,9 @@ void client_settle(struct rpc_client *self)
     }
     void (*destroyed)(void *data) = self->destroyed;
     void *data = self->destroyed_data;
+    if (self->config.allows_own_links) {
+        family_destroy(self->family);
+    }
     mem_free(self->slots);
     mem_free(self->slots_free);
     mem_free(self->address);

@@ -49,6 +49,8 @@ struct rpc_client_config { /* numbers: 0 is the default in rpc_client.c */
     uint64_t bytes_max;        /* of their heads and payloads */
     uint32_t connect_ms;       /* for connection, handshake and HELLO */
     uint32_t idle_ms;          /* a connection without calls is closed after it */
+    bool shares_memory;        /* with a server on this machine (README.md, "Shared memory") */
+    bool allows_own_links;     /* busy event loops connect by themselves (rpc_own_links.h) */
     /* What the server said of itself, with each connection; on the loop's thread. May be NULL. */
     void (*on_hello)(void *data, const struct rpc_hello *hello);
     /* The server has refused a connection, and has a higher epoch (rpc_epoch.h). Likewise. */

@@ -5,6 +5,7 @@
 #define COMMON_RPC_RPC_CLIENT_PARTS_H
 
 #include "common/base/list.h"
+#include "common/base/spin_lock.h"
 #include "common/io/tls_stream.h"
 #include "common/rpc/rpc_client.h"
 #include "common/rpc/rpc_frame.h"
@@ -37,6 +38,7 @@ struct client_call {
     uint8_t *head;                      /* a copy: the caller may be gone before it is written */
     struct buffer *payloads[RPC_PAYLOADS_MAX];
     unsigned payload_count;
+    struct buffer *shared; /* NULL, or what header.place names: the payload, or the room for the reply */
     struct tls_write write;
     struct slice parts[RPC_PAYLOADS_MAX + 2];
 };
@@ -72,6 +74,7 @@ struct link {
     enum link_state state;
     bool retired;        /* gets no more calls */
     bool silent;         /* a call ended without a sign of the peer: what it was sent may be on its way still */
+    bool shares_memory;  /* the peer has mapped ours */
     bool has_verdict;    /* the peer has refused it or stayed silent, which TCP would not change */
     struct tls_stream *stream;
     struct rpc_served peer; /* role and node, from its certificate */
@@ -88,6 +91,18 @@ struct link {
     struct tls_write hello_write;
 };
 
+/* What a client has in common with those that event loops have made from it (rpc_own_links.h). Any thread. */
+struct client_family {
+    unsigned number;                 /* in each loop's table */
+    struct rpc_client_config config; /* the address is the one below */
+    struct spin_lock lock;
+    char *address; /* guarded by the lock */
+    atomic_uint move_count;
+    _Atomic(const void *) long_caller; /* the loop that made the latest long call */
+    /* When a member's transfers last moved. All of them compete for one link. */
+    _Atomic uint64_t received_ns, delivered_ns;
+};
+
 /* Of the loop's thread, but for the counters. */
 struct rpc_client {
     struct rpc_channel channel;
@@ -98,6 +113,8 @@ struct rpc_client {
     struct list retired; /* struct link */
     unsigned link_total; /* with the retired ones */
     struct rpc_hello hello;
+    struct client_family *family; /* NULL, or owned by the member whose config allows own links */
+    uint64_t room_bytes;          /* of shared memory that waits for replies */
 
     struct client_call **slots;
     uint32_t slot_count; /* grows up to config.calls_max */
@@ -131,6 +148,22 @@ void link_retire(struct link *link);
 /* A call has left the link. */
 void link_settle(struct link *link);
 
+/* rpc_sharing.c */
+void sharing_offer(struct link *link);
+/* Names a place in the call's header, if the link and the call allow it. */
+void sharing_begin(struct link *link, struct client_call *call);
+/* Makes the room a payload of the frame. False: the reply names a place that is not the call's room. */
+bool sharing_reply_take(struct client_call *call, struct rpc_frame *frame);
+/* The call leaves its link. */
+void sharing_end(struct client_call *call, bool is_answered);
+
+/* rpc_own_links.c */
+struct client_family *family_create(const struct rpc_client_config *config);
+void family_destroy(struct client_family *family);
+void family_move(struct client_family *family, const char *address);
+/* The member that is to take the call from this thread. */
+struct rpc_client *family_choose(struct rpc_client *client, const struct rpc_call *call);
+
 /* rpc_progress.c */
 #define PROGRESS_TICK_MS 250
 /* Before the call joins the link. */
@@ -140,9 +173,18 @@ void progress_withdrawn(struct link *link, const struct client_call *call);
 void progress_answered(struct link *link, const struct client_call *call);
 /* Updates call->call->progress. False: the call has stalled for too long. */
 bool progress_check(struct client_call *call);
+/* Bytes have arrived. */
+void progress_received(struct link *link);
 
 /* rpc_client.c */
 void lane_pump(struct lane *lane, struct rpc_client *client);
+/* NULL for a channel of another kind. */
+struct rpc_client *client_of_channel(struct rpc_channel *channel);
+/* Whether a call would find a connection. If not, and `connects` is set, one is begun. */
+bool client_is_connected(struct rpc_client *client, bool connects);
+void client_move_now(struct rpc_client *client, char *address); /* takes it */
+/* Makes the frame anew, with so many of the call's payloads. */
+MUST_CHECK enum errc client_call_frame(struct client_call *call, unsigned payload_count, struct error *e);
 void client_connected(struct rpc_client *client);
 void client_connect_failed(struct rpc_client *client, const struct error *reason);
 /* A link is gone: its calls go back to the lane or end. */

@@ -13,7 +13,7 @@
 
 #define CROWDED_DIVISOR 4
 
-/* A HELLO of ours, or a refusal: a write of its own. */
+/* A HELLO of ours, a refusal, or the answer to a SHARE: a write of its own. */
 struct greeting {
     struct enc bytes;
     struct slice part;
@@ -26,6 +26,13 @@ static void on_greeting_sent(struct tls_write *write, enum errc status)
     (void)status;
     enc_free(&greeting->bytes);
     mem_free(greeting);
+}
+
+static void greeting_write(struct rpc_connection *self, struct greeting *greeting)
+{
+    greeting->part = enc_slice(&greeting->bytes);
+    greeting->write = (struct tls_write){ .parts = &greeting->part, .count = 1, .done = on_greeting_sent };
+    tls_stream_write(self->stream, &greeting->write);
 }
 
 /* Answers the HELLO: ours with OK, or with the reason why this ends here. */
@@ -49,9 +56,7 @@ static void greeting_send(struct rpc_connection *self, const struct error *refus
     ASSERT(rc == ERRC_OK);
     enc_raw(&greeting->bytes, hello.data, hello.len);
     enc_free(&hello);
-    greeting->part = enc_slice(&greeting->bytes);
-    greeting->write = (struct tls_write){ .parts = &greeting->part, .count = 1, .done = on_greeting_sent };
-    tls_stream_write(self->stream, &greeting->write);
+    greeting_write(self, greeting);
 }
 
 /* ---- ends ---- */
@@ -73,6 +78,7 @@ static void connection_free(struct rpc_connection *self)
     timer_stop(loop->executor, &self->clock);
     list_remove(&self->link);
     rpc_reader_done(&self->reader);
+    peer_memory_release(self->memory);
     (void)atomic_fetch_sub(&server->connection_count, 1);
     (void)atomic_fetch_sub(&server->member_count, self->peer.role != ROLE_NONE ? 1 : 0);
     mem_free(self);
@@ -186,8 +192,26 @@ static void hello_received(struct rpc_connection *self)
         self->greeted = true;
         self->reader.version = version;
         greeting_send(self, NULL);
+        if (self->peer.role == ROLE_GATEWAY) {
+            tls_stream_await_descriptor(self->stream);
+        }
     }
     rpc_frame_drop(&frame);
+}
+
+/* A refusal is not an error: the client goes on sending its payloads through the socket. */
+static void share_received(struct rpc_connection *self)
+{
+    struct rpc_frame frame;
+    rpc_reader_take(&self->reader, &frame);
+    self->has_answered_share = true;
+    self->memory = peer_memory_open(tls_stream_take_descriptor(self->stream));
+    const struct rpc_frame_header header = { .version = self->reader.version,
+                                             .kind = RPC_FRAME_SHARE,
+                                             .status = self->memory != NULL ? ERRC_OK : ERRC_UNSUPPORTED };
+    struct greeting *answer = mem_zalloc(sizeof(*answer));
+    rpc_frame_header_encode(&header, enc_reserve(&answer->bytes, RPC_HEADER_BYTES));
+    greeting_write(self, answer);
 }
 
 /* ---- reading ---- */
@@ -201,8 +225,12 @@ static uint8_t *on_target(void *data, size_t *ret_len)
 /* The kind that has its turn; a HELLO is small. */
 static bool kind_ok(const struct rpc_connection *self, const struct rpc_frame_header *header)
 {
+    if (self->greeted && header->kind == RPC_FRAME_SHARE) {
+        return !self->has_answered_share && rpc_frame_body_bytes(header) == 0;
+    }
     if (self->greeted) {
-        return header->kind == RPC_FRAME_REQUEST;
+        return header->kind == RPC_FRAME_REQUEST &&
+               (header->place.use == RPC_PLACE_NONE || peer_memory_has(self->memory, rpc_place_offset(header->place), header->place.bytes));
     }
     return header->kind == RPC_FRAME_HELLO && header->head_bytes <= 1024 && header->payload_count == 0;
 }
@@ -211,6 +239,10 @@ static void frame_received(struct rpc_connection *self)
 {
     if (!self->greeted) {
         hello_received(self);
+        return;
+    }
+    if (self->reader.frame.header.kind == RPC_FRAME_SHARE) {
+        share_received(self);
         return;
     }
     struct rpc_request *request = self->arriving;
@@ -231,7 +263,7 @@ static void on_received(void *data, size_t len)
             (void)error_set(&e, ERRC_INVALID, "unexpected frame");
             event = RPC_READ_FAILED;
         } else {
-            if (self->greeted) {
+            if (self->reader.frame.header.kind == RPC_FRAME_REQUEST) {
                 self->arriving = request_begin(self, &self->reader.frame.header);
             }
             event = rpc_reader_received(&self->reader, 0, &e); /* there may be no body */

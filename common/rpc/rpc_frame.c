@@ -15,7 +15,8 @@
 /*      field                       offset */
 #define AT_MAGIC 0
 #define AT_VERSION 4
-#define AT_KIND 6 /* and a zero byte */
+#define AT_KIND          6
+#define AT_PLACE_USE     7
 #define AT_CALL_ID 8
 #define AT_METHOD 16
 #define AT_STATUS 18
@@ -25,7 +26,7 @@
 #define AT_TEXT_BYTES 30
 #define AT_DEADLINE_MS 32
 #define AT_BODY_CRC 36
-#define AT_ZERO 40
+#define AT_PLACE_PAGE    40
 #define AT_HEADER_CRC 44
 STATIC_ASSERT(AT_HEADER_CRC + 4 == RPC_HEADER_BYTES, "docs/formats/rpc.md");
 
@@ -39,7 +40,9 @@ void rpc_frame_header_encode(const struct rpc_frame_header *header, uint8_t ret_
     store_le16(ret_bytes + AT_METHOD, header->method);
     store_le16(ret_bytes + AT_STATUS, header->status);
     store_le32(ret_bytes + AT_HEAD_BYTES, header->head_bytes);
-    store_le32(ret_bytes + AT_PAYLOAD_BYTES, header->payload_bytes);
+    ret_bytes[AT_PLACE_USE] = header->place.use;
+    store_le32(ret_bytes + AT_PLACE_PAGE, header->place.page);
+    store_le32(ret_bytes + AT_PAYLOAD_BYTES, header->place.use != RPC_PLACE_NONE ? header->place.bytes : header->payload_bytes);
     store_le16(ret_bytes + AT_PAYLOAD_COUNT, header->payload_count);
     store_le16(ret_bytes + AT_TEXT_BYTES, header->text_bytes);
     store_le32(ret_bytes + AT_DEADLINE_MS, header->deadline_ms);
@@ -47,9 +50,26 @@ void rpc_frame_header_encode(const struct rpc_frame_header *header, uint8_t ret_
     store_le32(ret_bytes + AT_HEADER_CRC, crc32c(ret_bytes, AT_HEADER_CRC));
 }
 
+/* A frame with a place has no payloads of its own, and their length stands for the place's. */
+static enum errc place_decode(const uint8_t bytes[RPC_HEADER_BYTES], struct rpc_frame_header *header, struct error *e)
+{
+    struct rpc_place place = { .use = bytes[AT_PLACE_USE], .page = load_le32(bytes + AT_PLACE_PAGE), .bytes = header->payload_bytes };
+    if (place.use == RPC_PLACE_NONE && place.page == 0) {
+        return ERRC_OK;
+    }
+    const bool fits_kind = (header->kind == RPC_FRAME_REQUEST && (place.use == RPC_PLACE_PAYLOAD || place.use == RPC_PLACE_ROOM)) ||
+                           (header->kind == RPC_FRAME_REPLY && place.use == RPC_PLACE_PAYLOAD);
+    if (!fits_kind || header->payload_count > 0 || place.bytes == 0 || place.bytes > RPC_PAYLOAD_BYTES_MAX) {
+        return error_set(e, ERRC_INVALID, "a frame's place in shared memory is malformed");
+    }
+    header->place = place;
+    header->payload_bytes = 0;
+    return ERRC_OK;
+}
+
 static enum errc header_limits(const struct rpc_frame_header *header, struct error *e)
 {
-    if (header->kind < RPC_FRAME_HELLO || header->kind > RPC_FRAME_REPLY) {
+    if (header->kind < RPC_FRAME_HELLO || header->kind > RPC_FRAME_SHARE) {
         return error_set(e, ERRC_INVALID, "frame of kind %u", header->kind);
     }
     if (header->head_bytes > RPC_HEAD_BYTES_MAX || header->text_bytes > RPC_TEXT_BYTES_MAX) {
@@ -93,10 +113,10 @@ enum errc rpc_frame_header_decode(const uint8_t bytes[RPC_HEADER_BYTES], uint16_
     if (load_le32(bytes + AT_HEADER_CRC) != crc32c(bytes, AT_HEADER_CRC)) {
         return error_set(e, ERRC_CORRUPT, "the checksum of a frame's header does not match");
     }
-    if (bytes[AT_KIND + 1] != 0 || load_le32(bytes + AT_ZERO) != 0) {
-        return error_set(e, ERRC_INVALID, "a frame's reserved bytes are set");
+    enum errc rc = place_decode(bytes, &header, e);
+    if (rc == ERRC_OK) {
+        rc = header_limits(&header, e);
     }
-    enum errc rc = header_limits(&header, e);
     if (rc == ERRC_OK) {
         *ret = header;
     }

@@ -27,7 +27,26 @@
 #define RPC_TEXT_BYTES_MAX (ERROR_TEXT_BYTES - 1)
 #define RPC_PROGRAM_BYTES_MAX 64
 
-enum rpc_frame_kind { RPC_FRAME_HELLO = 1, RPC_FRAME_REQUEST = 2, RPC_FRAME_REPLY = 3 };
+enum rpc_frame_kind { RPC_FRAME_HELLO = 1, RPC_FRAME_REQUEST = 2, RPC_FRAME_REPLY = 3, RPC_FRAME_SHARE = 4 };
+
+/* A place in the client's shared memory, instead of payloads (README.md, "Shared memory"). */
+enum rpc_place_use {
+    RPC_PLACE_NONE,
+    RPC_PLACE_PAYLOAD, /* it holds the one payload */
+    RPC_PLACE_ROOM,    /* of a request: it may take the one payload of the reply */
+};
+
+#define RPC_PLACE_PAGE_BYTES 4096u
+
+struct rpc_place {
+    uint8_t use; /* enum rpc_place_use */
+    uint32_t page, bytes;
+};
+
+static inline uint64_t rpc_place_offset(struct rpc_place place)
+{
+    return (uint64_t)place.page * RPC_PLACE_PAGE_BYTES;
+}
 
 struct rpc_frame_header {
     uint16_t version;     /* of the protocol; of a HELLO: the highest that its sender speaks */
@@ -44,6 +63,7 @@ struct rpc_frame_header {
         uint32_t served_us;   /* of a reply: how long its service took; 0: not said */
     };
     uint32_t body_crc;    /* CRC32C of what follows the header: rpc_frame_sums_payloads() */
+    struct rpc_place place;
 };
 
 static inline uint64_t rpc_frame_body_bytes(const struct rpc_frame_header *header)

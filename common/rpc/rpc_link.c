@@ -176,6 +176,7 @@ static void hello_received(struct link *self, const struct rpc_frame *frame)
             self->client->config.on_hello(self->client->config.data, &theirs);
         }
         client_connected(self->client);
+        sharing_offer(self);
         lane_pump(self->lane, self->client);
         return;
     }
@@ -197,11 +198,15 @@ static void frame_received(struct link *self)
     rpc_reader_take(&self->reader, &frame);
     if (frame.header.kind == RPC_FRAME_HELLO) {
         hello_received(self, &frame);
+    } else if (frame.header.kind == RPC_FRAME_SHARE) {
+        self->shares_memory = frame.header.status == ERRC_OK && self->client->config.shares_memory && tls_stream_is_plain(self->stream);
     } else if (epoch_check(self, self->peer_level, self->peer_epoch, NULL) != ERRC_OK) {
         link_fail(self, &(struct error){ .code = ERRC_UNAVAILABLE, .text = "the voter was replaced by a restore" });
     } else if (!unwanted) {
         struct client_call *call = client_call_find(self->client, frame.header.call_id);
-        if (call != NULL && call->link == self) {
+        if (call != NULL && call->link == self && !sharing_reply_take(call, &frame)) {
+            link_fail(self, &(struct error){ .code = ERRC_INVALID, .text = "a reply names memory that its request did not offer" });
+        } else if (call != NULL && call->link == self) {
             client_call_reply(call, &frame);
         } /* otherwise its caller has given up */
     }
@@ -212,11 +217,11 @@ static void on_received(void *data, size_t len)
 {
     struct link *self = data;
     struct error e = ERROR_INIT;
-    self->received_ns = env_now_ns(self->client->config.env);
+    progress_received(self);
     enum rpc_read_event event = rpc_reader_received(&self->reader, len, &e);
     if (event == RPC_READ_HEADER) {
         const struct rpc_frame_header *header = &self->reader.frame.header;
-        if (header->kind == RPC_FRAME_REQUEST || (header->kind == RPC_FRAME_REPLY && self->state != LINK_READY)) {
+        if (header->kind == RPC_FRAME_REQUEST || (header->kind != RPC_FRAME_HELLO && self->state != LINK_READY)) {
             (void)error_set(&e, ERRC_INVALID, "unexpected frame");
             event = RPC_READ_FAILED;
         } else {
@@ -304,6 +309,7 @@ void link_create(struct rpc_client *client, struct lane *lane)
 
 void link_send(struct link *self, struct client_call *call)
 {
+    sharing_begin(self, call);
     progress_sent(self, call);
     call->link = self;
     list_append(&self->calls, &call->node);

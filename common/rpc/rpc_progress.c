@@ -1,6 +1,8 @@
 /* Tells a call that waits behind other traffic from one that has stalled (README.md, "Deadlines"). */
 #include "common/rpc/rpc_client_parts.h"
 
+#include <sys/param.h>
+
 #define MS_NS       UINT64_C(1000000)
 #define SAMPLE_NS   (100 * MS_NS)   /* between two system calls for one connection */
 #define BLOCKED_NS  (1500 * MS_NS)  /* longer than three retransmissions on a local network */
@@ -13,7 +15,7 @@ static uint64_t later(uint64_t a, uint64_t b)
 
 static uint64_t request_bytes(const struct client_call *call)
 {
-    return call->prefix.len + call->bytes;
+    return call->prefix.len + call->header.head_bytes + call->header.payload_bytes;
 }
 
 void progress_sent(struct link *link, struct client_call *call)
@@ -44,6 +46,20 @@ void progress_answered(struct link *link, const struct client_call *call)
     }
 }
 
+static bool link_has_family_transfers(const struct link *link)
+{
+    return link->client->family != NULL && link->lane == &link->client->lanes[RPC_LANE_BULK] && link->flow.queued_bytes > 0;
+}
+
+/* The family's time is written seldom, because all loops share its cache line. */
+void progress_received(struct link *link)
+{
+    link->received_ns = env_now_ns(link->client->config.env);
+    if (link_has_family_transfers(link) && link->received_ns > atomic_load(&link->client->family->received_ns) + SAMPLE_NS) {
+        atomic_store(&link->client->family->received_ns, link->received_ns);
+    }
+}
+
 /* TLS adds a few bytes to what is in flight, so the estimate is a little low until all has arrived. */
 static void flow_sample(struct link *link, uint64_t now_ns)
 {
@@ -56,6 +72,9 @@ static void flow_sample(struct link *link, uint64_t now_ns)
     if (flow->delivered_bytes + undelivered < flow->queued_bytes) {
         flow->delivered_bytes = flow->queued_bytes - undelivered;
         flow->delivered_ns = now_ns;
+        if (link_has_family_transfers(link)) {
+            atomic_store(&link->client->family->delivered_ns, now_ns);
+        }
     }
 }
 
@@ -73,6 +92,10 @@ static uint64_t transfers_moved_ns(struct rpc_client *client, bool counts_delive
         if (counts_deliveries) {
             moved_ns = later(moved_ns, link->flow.delivered_ns);
         }
+    }
+    if (client->family != NULL) { /* another thread may have read the clock after this one */
+        const uint64_t delivered_ns = counts_deliveries ? atomic_load(&client->family->delivered_ns) : 0;
+        moved_ns = later(moved_ns, MIN(later(delivered_ns, atomic_load(&client->family->received_ns)), now_ns));
     }
     return moved_ns;
 }

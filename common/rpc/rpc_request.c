@@ -22,6 +22,7 @@ static uint64_t request_weight(const struct rpc_connection *connection, const st
     uint64_t reply = connection->reply_bytes > BULK_REPLY_BYTES ? connection->reply_bytes : BULK_REPLY_BYTES;
     uint64_t weight = sizeof(struct rpc_request) + header->head_bytes + header->payload_bytes +
                       (uint64_t)header->payload_count * PAYLOAD_OVERHEAD_BYTES;
+    weight += header->place.use == RPC_PLACE_PAYLOAD ? header->place.bytes : 0;
     return weight + (info != NULL && info->lane == RPC_LANE_BULK ? reply : 0);
 }
 
@@ -107,6 +108,7 @@ static void request_free(struct rpc_request *request)
 {
     struct rpc_connection *connection = request->connection;
     rpc_call_release(&request->call);
+    buffer_unref(request->call.reply_room);
     rpc_frame_drop(&request->frame);
     enc_free(&request->prefix);
     weight_set(request, 0);
@@ -145,6 +147,10 @@ static void reply_prefix(struct rpc_request *request)
         .status = (uint16_t)call->status,
         .served_us = served_us(request),
     };
+    if (call->reply_payload_count == 1 && call->reply_payloads[0] == call->reply_room && call->reply_room->len > 0) {
+        header.place = (struct rpc_place){ RPC_PLACE_PAYLOAD, request->frame.header.place.page, (uint32_t)call->reply_room->len };
+        buffer_unref(call->reply_payloads[--call->reply_payload_count]);
+    }
     struct rpc_frame_parts parts = {
         .text = call->status != ERRC_OK ? slice_str(call->error.text) : SLICE_EMPTY,
         .head = enc_slice(&call->reply),
@@ -154,6 +160,7 @@ static void reply_prefix(struct rpc_request *request)
     if (rpc_frame_prefix(&header, &parts, &request->prefix, &too_large) != ERRC_OK) {
         rpc_call_release(call);
         header.status = ERRC_LIMIT;
+        header.place = (struct rpc_place){ .use = RPC_PLACE_NONE };
         parts = (struct rpc_frame_parts){ .text = slice_str(too_large.text) };
         enum errc rc = rpc_frame_prefix(&header, &parts, &request->prefix, NULL);
         ASSERT(rc == ERRC_OK);
@@ -196,6 +203,22 @@ static void on_first_loop(struct task *task)
     rpc_call_start(request->route->channel, &request->call);
 }
 
+/* The connection, and with it the mapping, outlives its requests. */
+static void place_take(struct rpc_request *request)
+{
+    struct rpc_frame *frame = &request->frame;
+    const struct rpc_place place = frame->header.place;
+    if (place.use == RPC_PLACE_NONE) {
+        return;
+    }
+    struct buffer *view = peer_memory_view(request->connection->memory, rpc_place_offset(place), place.bytes);
+    if (place.use == RPC_PLACE_PAYLOAD) {
+        frame->payloads[frame->payload_count++] = view;
+    } else {
+        request->call.reply_room = view;
+    }
+}
+
 void request_run(struct rpc_request *request)
 {
     struct rpc_call *call = &request->call;
@@ -214,6 +237,7 @@ void request_run(struct rpc_request *request)
         on_finished(call);
         return;
     }
+    place_take(request);
     const struct rpc_frame *frame = &request->frame;
     call->method = frame->header.method;
     call->head = slice_of(frame->head, frame->header.head_bytes);

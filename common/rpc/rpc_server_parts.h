@@ -7,6 +7,7 @@
 
 #include "common/base/id_table.h"
 #include "common/base/list.h"
+#include "common/io/peer_memory.h"
 #include "common/io/tls_stream.h"
 #include "common/rpc/rpc_frame.h"
 #include "common/rpc/rpc_schema.h"
@@ -73,7 +74,9 @@ struct rpc_connection {
     uint64_t peer_epoch;
     int64_t not_after_s;       /* of the peer's certificate */
     struct rpc_reader reader;
+    struct peer_memory *memory; /* NULL: the client shares none */
     bool greeted;              /* HELLO received and answered */
+    bool has_answered_share;
     bool paused;
     bool finishing;            /* reads no more requests */
     bool barred;               /* its node was removed since it was opened */

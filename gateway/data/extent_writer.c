@@ -1,10 +1,12 @@
 #include "gateway/data/extent_writer.h"
 
 #include "common/base/assert.h"
+#include "common/base/buffer_arena.h"
 #include "common/base/crypto/hash_feed.h"
 #include "common/base/mem.h"
 #include "common/base/memory_limit.h"
 #include "common/cluster/placement.h"
+#include "common/rpc/rpc_own_links.h"
 #include "common/rpc/rpc_schema.h"
 #include "gateway/data/cluster_map_durability.h"
 #include "gateway/data/cluster_map_links.h"
@@ -25,6 +27,7 @@ struct shard_writer {
     enum errc status;          /* of FAILED */
     unsigned writes;           /* SHARD_WRITE under way */
     bool named;                /* the node has been told of it */
+    bool keeps_to_own_link;    /* see struct rpc_call */
 };
 
 struct extent_writer {
@@ -179,10 +182,20 @@ static bool batch_hashed(const struct extent_writer *writer, const struct write_
     return writer->params.feed == NULL || hash_feed_want(writer->params.feed, hashed_offset(writer, end));
 }
 
+/* Bits of the shards whose node is on this machine. Without huge pages, its disk would lose more than the copy costs. */
+static uint32_t shards_to_share(const struct extent_writer *writer)
+{
+    uint32_t local = 0;
+    for (unsigned i = 0; i < shard_count(writer); i++) {
+        local |= (uint32_t)writer->where[i].is_local << i;
+    }
+    return buffer_arena_has_huge_pages() ? local : 0;
+}
+
 static void batch_add(struct extent_writer *writer, uint64_t budget_bytes)
 {
     uint32_t stripe = (uint32_t)(writer->filled / ((uint64_t)writer->geometry.code.k * writer->geometry.code.cell_bytes));
-    struct write_batch *batch = write_batch_new(&writer->geometry, stripe, writer->batch_cells);
+    struct write_batch *batch = write_batch_new(&writer->geometry, stripe, writer->batch_cells, shards_to_share(writer));
     batch->budget_bytes = budget_bytes;
     list_append(&writer->batches, &batch->node);
     writer->filling = batch;
@@ -339,6 +352,7 @@ static void shard_open(struct extent_writer *writer, unsigned shard)
     struct node_shard_open message = { .disk = call->disk, .header = header_of(writer, shard) };
     node_shard_open_encode(&call->head, &message);
     writer->shards[shard].state = SHARD_OPENING;
+    writer->shards[shard].keeps_to_own_link = rpc_own_link_is_chosen(writer->where[shard].channel);
     shard_call_start(call, writer->where[shard].channel);
 }
 
@@ -372,6 +386,7 @@ static void shard_write(struct extent_writer *writer, unsigned shard, struct wri
     call->first_cell = batch->first_stripe;
     /* A shard's cells are taken in order. Other shards may use other connections, each of which has a limited window. */
     call->call.order = load_be64(writer->extent.id.bytes + 8) * CODE_SHARDS_MAX + shard + 1;
+    call->call.keeps_to_own_link = writer->shards[shard].keeps_to_own_link;
     batch->sent |= 1u << shard;
     writer->shards[shard].writes++;
     shard_call_start(call, writer->where[shard].channel);

@@ -1,6 +1,7 @@
 #include "gateway/data/write_batch.h"
 
 #include "common/base/assert.h"
+#include "common/base/buffer_shared.h"
 #include "common/base/crc32c.h"
 #include "common/base/mem.h"
 #include "common/base/memory_limit.h"
@@ -48,7 +49,7 @@ uint64_t write_batch_bytes(const struct geometry *geometry, uint32_t first_strip
     return buffers * capacity_of(run_bytes(geometry, first_stripe, cells));
 }
 
-struct write_batch *write_batch_new(const struct geometry *geometry, uint32_t first_stripe, uint32_t cells)
+struct write_batch *write_batch_new(const struct geometry *geometry, uint32_t first_stripe, uint32_t cells, uint32_t shared)
 {
     ASSERT(cells >= 1 && cells <= BATCH_CELLS_MAX);
     ASSERT(first_stripe < geometry->stripe_count);
@@ -61,7 +62,12 @@ struct write_batch *write_batch_new(const struct geometry *geometry, uint32_t fi
     batch->shard_bytes = run_bytes(geometry, first_stripe, cells);
     bool copies = geometry->code.matrix == MATRIX_COPIES;
     for (unsigned i = 0; i < shards_of(geometry); i++) {
-        batch->buffers[i] = copies && i > 0 ? buffer_ref(batch->buffers[0]) : buffer_new(batch->shard_bytes);
+        const bool is_shared = (copies ? shared : shared >> i & 1) != 0;
+        if (copies && i > 0) {
+            batch->buffers[i] = buffer_ref(batch->buffers[0]);
+        } else {
+            batch->buffers[i] = is_shared ? buffer_new_shared(batch->shard_bytes) : buffer_new(batch->shard_bytes);
+        }
         batch->buffers[i]->len = batch->shard_bytes;
     }
     return batch;

@@ -31,7 +31,8 @@ struct write_batch {
 uint32_t write_batch_cells(const struct geometry *geometry);
 /* Memory that a batch beginning there will take. */
 uint64_t write_batch_bytes(const struct geometry *geometry, uint32_t first_stripe, uint32_t cells);
-struct write_batch *write_batch_new(const struct geometry *geometry, uint32_t first_stripe, uint32_t cells);
+/* `shared` has a bit for each shard whose buffer another process is to read in place. */
+struct write_batch *write_batch_new(const struct geometry *geometry, uint32_t first_stripe, uint32_t cells, uint32_t shared);
 void write_batch_free(struct write_batch *batch);
 
 /* Copies bytes of the extent from stored offset `at` on, as far as they belong to this batch; returns how many.

@@ -21,9 +21,17 @@ static struct cluster_peer *peer_add(struct server *server, const struct meta_no
     struct cluster_peer *peer = id_table_put(&cluster->nodes.peers, node->id.bytes, sizeof(*peer));
     (void)snprintf(peer->address, sizeof(peer->address), "%.*s", (int)node->address.len, (const char *)node->address.data);
     const struct rpc_client_config config = {
-        .env = server->env, .loop = loop, .tls = cluster->tls, .address = peer->address,
-        .cluster = cluster->identity.cluster, .self = cluster->identity.node, .role = ROLE_STORAGE_NODE, .node = node->id,
+        .env = server->env,
+        .loop = loop,
+        .tls = cluster->tls,
+        .address = peer->address,
+        .cluster = cluster->identity.cluster,
+        .self = cluster->identity.node,
+        .role = ROLE_STORAGE_NODE,
+        .node = node->id,
         .bytes_max = server_uploads_bytes_max(),
+        .shares_memory = server->options.command == SERVER_GATEWAY,
+        .allows_own_links = server->options.command == SERVER_GATEWAY,
     };
     peer->client = rpc_client_create(&config);
     return peer;

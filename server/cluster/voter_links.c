@@ -65,6 +65,7 @@ static void link_add(struct cluster *cluster, struct node_id node, const char *a
         .self = cluster->identity.node,
         .role = ROLE_METADATA,
         .node = node,
+        .allows_own_links = server->options.command == SERVER_GATEWAY,
         .on_hello = on_hello,
         .on_later_epoch = on_later_epoch,
         .data = link,

@@ -412,6 +412,7 @@ const server_step *cluster_steps(const struct server_options *options)
         step_early_heartbeat,
         cluster_clock_start,
         server_step_loops,
+        server_step_own_links,
         server_step_identities,
         server_step_logs,
         server_step_cache,

@@ -6,6 +6,7 @@
 #include "common/io/log.h"
 #include "common/io/thread_priority.h"
 #include "common/io/thread_supply.h"
+#include "common/rpc/rpc_own_links.h"
 #include "features/identity/store/users_directory.h"
 #include "features/migration/live/live_caller.h"
 #include "features/service/wait.h"
@@ -231,6 +232,34 @@ enum errc server_step_loops(struct server *server, struct error *e)
     return server_loops_start(server, "s3", count, server->s3.loops, &server->s3.loop_count, e);
 }
 
+static void own_links_begin_there(void *loop)
+{
+    rpc_own_links_begin(loop);
+}
+
+enum errc server_step_own_links(struct server *server, struct error *e)
+{
+    (void)e;
+    for (unsigned i = 0; i < server->s3.loop_count; i++) {
+        wait_run(loop_executor(server->s3.loops[i]), own_links_begin_there, server->s3.loops[i]);
+    }
+    server->s3.has_own_links = true;
+    return ERRC_OK;
+}
+
+static void own_links_end_there(void *waiter)
+{
+    rpc_own_links_end(waiter_on_done, waiter);
+}
+
+static void own_links_end(struct loop *loop)
+{
+    struct waiter waiter;
+    waiter_init(&waiter);
+    wait_run(loop_executor(loop), own_links_end_there, &waiter);
+    (void)waiter_wait(&waiter); /* always OK */
+}
+
 enum errc server_step_front(struct server *server, struct error *e)
 {
     const struct server_options *options = &server->options;
@@ -313,6 +342,9 @@ void server_s3_drain(struct server *server)
 void server_s3_join(struct server *server)
 {
     for (unsigned i = 0; i < server->s3.loop_count; i++) {
+        if (server->s3.has_own_links) {
+            own_links_end(server->s3.loops[i]);
+        }
         loop_join(server->s3.loops[i]);
     }
     if (server->admin.loop != NULL) {

@@ -22,6 +22,7 @@ unsigned server_threads(const struct server *server);
 MUST_CHECK enum errc server_loops_start(struct server *server, const char *name, unsigned count, struct loop **loops,
                                         unsigned *ret_count, struct error *e);
 MUST_CHECK enum errc server_step_loops(struct server *server, struct error *e);
+MUST_CHECK enum errc server_step_own_links(struct server *server, struct error *e); /* of a cluster's gateway */
 MUST_CHECK enum errc server_step_gateway(struct server *server, struct error *e);
 /* edge_start.c: after the session. Its end: before S3's loops are destroyed, and the rest after them. */
 MUST_CHECK enum errc server_step_cache(struct server *server, struct error *e);
