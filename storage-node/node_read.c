@@ -6,6 +6,7 @@
 #include "storage-node/node_disk.h"
 
 #include "common/base/assert.h"
+#include "common/base/bytes.h"
 #include "common/base/crc32c.h"
 #include "common/base/level.h"
 #include "common/base/mem.h"
@@ -72,6 +73,7 @@ struct shard_place {
     bool skips_checksums;
     bool direct;                   /* files of its own, that read the disk and not memory (place_close) */
     struct spans *spans;           /* may be NULL */
+    struct buffer *room;           /* takes the cells if they fit: rpc_call.reply_room. May be NULL */
 };
 
 static enum errc place_read(const struct shard_place *place, const struct place_segment *segment, void *target, size_t len, uint64_t offset,
@@ -133,6 +135,15 @@ static enum errc place_find(struct shard_place *place, struct enc *memory, struc
     return rc;
 }
 
+static enum errc cells_check(const struct shard_place *place, const struct buffer *cells, uint32_t first, uint32_t count, struct error *e)
+{
+    const struct index_entry *entry = &place->entry;
+    if (cells_verify(buffer_slice(cells), slice_skip(entry->cell_crcs, 4 * (size_t)first), entry->cell_bytes, count) != count) {
+        return error_set(e, ERRC_CORRUPT, "a stored cell does not match its checksum on %s", place->disk->path);
+    }
+    return ERRC_OK;
+}
+
 /* Reads cells [first, first + count) into buffers of whole cells and checks them. */
 static enum errc cells_read_one(const struct shard_place *place, uint32_t first, uint32_t count,
                                 struct buffer **ret, struct error *e)
@@ -146,7 +157,8 @@ static enum errc cells_read_one(const struct shard_place *place, uint32_t first,
     bool joint = header && len <= (place->nowait ? JOINT_READ_BYTES_MAX : JOINT_DISK_READ_BYTES_MAX);
     size_t skip = joint ? RECORD_HEADER_BYTES : 0;
     uint8_t head[RECORD_HEADER_BYTES];
-    struct buffer *buffer = buffer_new(len + skip);
+    const bool fits_room = place->room != NULL && len + skip <= place->room->capacity;
+    struct buffer *buffer = fits_room ? buffer_ref(place->room) : buffer_new(len + skip);
     enum errc rc = place_read(place, place->cells, buffer->data, len + skip, place->cells_offset + start - skip, e);
     if (rc == ERRC_OK && joint) {
         memcpy(head, buffer->data, sizeof(head));
@@ -158,9 +170,8 @@ static enum errc cells_read_one(const struct shard_place *place, uint32_t first,
     if (rc == ERRC_OK && header) {
         rc = record_matches(&place->name, entry, place->log, head, e);
     }
-    if (rc == ERRC_OK && !place->skips_checksums &&
-        cells_verify(buffer_slice(buffer), slice_skip(entry->cell_crcs, 4 * (size_t)first), entry->cell_bytes, count) != count) {
-        rc = error_set(e, ERRC_CORRUPT, "a stored cell does not match its checksum on %s", place->disk->path);
+    if (rc == ERRC_OK && !place->skips_checksums) {
+        rc = cells_check(place, buffer, first, count, e);
     }
     if (rc != ERRC_OK) {
         buffer_unref(buffer);
@@ -170,7 +181,55 @@ static enum errc cells_read_one(const struct shard_place *place, uint32_t first,
     return ERRC_OK;
 }
 
-static enum errc read_cells(struct node_op *op, const struct shard_place *place, struct error *e)
+static void reply_encode(struct rpc_call *call, const struct index_entry *entry, struct slice crcs)
+{
+    const struct node_shard_read_reply reply = {
+        .cell_crcs = crcs,
+        .cell_bytes = entry->cell_bytes,
+        .shard_cell_count = entry->cell_count,
+        .shard_bytes = call->peer == NULL || call->peer->level >= LEVEL_MACHINES ? entry->shard_bytes : 0,
+    };
+    node_shard_read_reply_encode(&call->reply, &reply);
+}
+
+/* The part's CRC is computed before the cell is checked, so a bit that flips at any moment fails either this check or the caller's. */
+static enum errc part_reply(struct node_op *op, const struct shard_place *place, const struct buffer *cell, struct error *e)
+{
+    const struct node_shard_read *message = &op->m.read;
+    if (message->part_offset > cell->len || message->part_bytes > cell->len - message->part_offset) {
+        return error_set(e, ERRC_INVALID, "bytes %u+%u of a cell of %zu", message->part_offset, message->part_bytes, cell->len);
+    }
+    const uint8_t *bytes = cell->data + message->part_offset;
+    uint8_t crc[4];
+    store_le32(crc, crc32c(bytes, message->part_bytes));
+    const enum errc rc = cells_check(place, cell, message->first_cell, 1, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    struct buffer *part =
+        place->room != NULL && message->part_bytes <= place->room->capacity ? buffer_ref(place->room) : buffer_new(message->part_bytes);
+    memcpy(part->data, bytes, message->part_bytes);
+    part->len = message->part_bytes;
+    op->call->reply_payloads[op->call->reply_payload_count++] = part;
+    reply_encode(op->call, &place->entry, slice_of(crc, sizeof(crc)));
+    return ERRC_OK;
+}
+
+static enum errc read_part(struct node_op *op, const struct shard_place *place, struct error *e)
+{
+    struct shard_place unchecked = *place;
+    unchecked.skips_checksums = true;
+    unchecked.room = NULL;
+    struct buffer *cell = NULL;
+    enum errc rc = cells_read_one(&unchecked, op->m.read.first_cell, 1, &cell, e);
+    if (rc == ERRC_OK) {
+        rc = part_reply(op, place, cell, e);
+    }
+    buffer_unref(cell);
+    return rc;
+}
+
+static enum errc read_cells(struct node_op *op, struct shard_place *place, struct error *e)
 {
     const struct node_shard_read *message = &op->m.read;
     const struct index_entry *entry = &place->entry;
@@ -180,7 +239,13 @@ static enum errc read_cells(struct node_op *op, const struct shard_place *place,
         return error_set(e, ERRC_INVALID, "cells %u+%u of a shard of %u", message->first_cell,
                          message->cell_count, entry->cell_count);
     }
+    if (message->part_bytes > 0) {
+        return read_part(op, place, e);
+    }
     uint32_t per_buffer = READ_BUFFER_BYTES / entry->cell_bytes > 0 ? READ_BUFFER_BYTES / entry->cell_bytes : 1;
+    if (message->cell_count > per_buffer) {
+        place->room = NULL; /* it holds only one buffer */
+    }
     if ((message->cell_count + per_buffer - 1) / per_buffer > RPC_PAYLOADS_MAX) {
         return error_set(e, ERRC_INVALID, "more than %u MiB in one read", RPC_PAYLOADS_MAX);
     }
@@ -197,13 +262,7 @@ static enum errc read_cells(struct node_op *op, const struct shard_place *place,
         }
         return rc;
     }
-    struct node_shard_read_reply reply = {
-        .cell_crcs = slice_of(entry->cell_crcs.data + 4 * (size_t)message->first_cell, 4 * (size_t)message->cell_count),
-        .cell_bytes = entry->cell_bytes,
-        .shard_cell_count = entry->cell_count,
-        .shard_bytes = call->peer == NULL || call->peer->level >= LEVEL_MACHINES ? entry->shard_bytes : 0,
-    };
-    node_shard_read_reply_encode(&call->reply, &reply);
+    reply_encode(call, entry, slice_of(entry->cell_crcs.data + 4 * (size_t)message->first_cell, 4 * (size_t)message->cell_count));
     call->reply_checked = !place->skips_checksums;
     return ERRC_OK;
 }
@@ -234,6 +293,7 @@ static enum errc read_try(struct node_op *op, bool nowait, struct error *e)
         .nowait = nowait,
         /* A gateway drops a late answer unread, so what had to wait for the disk is checked here. */
         .skips_checksums = nowait && gateway_checks_cells(op->call),
+        .room = op->call->reply_room,
     };
     struct enc memory = ENC_INIT;
     enum errc rc = ERRC_OK;

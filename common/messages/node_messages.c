@@ -113,7 +113,11 @@ static FIELDS(node_shard_name, NAME_FIELDS(node_shard_name));
 static void further_cells_encode(struct enc *enc, const void *in)
 {
     const struct node_shard_read *message = in;
-    if (message->further_cells != 0) {
+    if (message->part_bytes != 0) {
+        enc_u32(enc, 0);
+        enc_u32(enc, message->part_offset);
+        enc_u32(enc, message->part_bytes);
+    } else if (message->further_cells != 0) {
         enc_u32(enc, message->further_cells);
     }
 }
@@ -121,9 +125,14 @@ static void further_cells_encode(struct enc *enc, const void *in)
 static void further_cells_decode(struct dec *dec, void *ret)
 {
     struct node_shard_read *message = ret;
-    if (dec_left(dec) > 0) {
-        message->further_cells = dec_u32(dec);
-        dec->failed |= message->further_cells == 0;
+    if (dec_left(dec) == 0) {
+        return;
+    }
+    message->further_cells = dec_u32(dec);
+    if (message->further_cells == 0) {
+        message->part_offset = dec_u32(dec);
+        message->part_bytes = dec_u32(dec);
+        dec->failed |= message->part_bytes == 0 || message->cell_count != 1;
     }
 }
 

@@ -76,6 +76,9 @@ struct node_shard_read {
     uint32_t first_cell;
     uint32_t cell_count;
     uint32_t further_cells; /* that the caller will ask for next. Only in a cluster of level 12 */
+    /* Only in a cluster of LEVEL_CELL_PARTS, for one cell and without further cells. The node checks the whole cell, and replies with
+     * this part and the part's CRC. part_bytes 0: whole cells. */
+    uint32_t part_offset, part_bytes;
 };
 struct node_shard_read_reply {
     struct slice cell_crcs;

@@ -237,7 +237,8 @@ static uint32_t shards_fetch(struct disk_calls *calls, struct shards *shards, un
             if (disk != NULL) {
                 node_shard_read_encode(
                     &disk_calls_add(calls, RPC_NODE_SHARD_FETCH, disk, next)->head,
-                    &(struct node_shard_read){ disk->id, extent->id, (uint8_t)next, 0, shards->geometry.stripe_count, 0 });
+                    &(struct node_shard_read){
+                        .disk = disk->id, .extent = extent->id, .index = (uint8_t)next, .cell_count = shards->geometry.stripe_count });
             }
         }
         (void)disk_calls_run(calls, NULL);

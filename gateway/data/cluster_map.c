@@ -284,6 +284,7 @@ void cluster_map_shard_fill(struct cluster_map *map, const struct map_view *view
         .primary = map_view_is_primary(group, position),
         .is_local = disk->link != NULL && atomic_load(&disk->link->link.is_local),
         .reads_runs = disk->medium == MEDIUM_HDD && atomic_load(&map->nodes_read_runs),
+        .reads_parts = atomic_load(&map->nodes_read_parts),
     };
 }
 

@@ -48,6 +48,7 @@ struct cluster_map_shard {
     bool primary;                  /* of the group */
     bool is_local;                 /* its node is another process of this machine */
     bool reads_runs;               /* it is a hard disk, and its node understands node_shard_read.further_cells */
+    bool reads_parts;              /* its node understands node_shard_read.part_bytes */
 };
 
 /* Where the shards of a stored extent should not be: bits by shard index. */

@@ -56,6 +56,11 @@ void cluster_map_set_nodes_read_runs(struct cluster_map *map, bool nodes_read_ru
     atomic_store(&map->nodes_read_runs, nodes_read_runs);
 }
 
+void cluster_map_set_nodes_read_parts(struct cluster_map *map, bool nodes_read_parts)
+{
+    atomic_store(&map->nodes_read_parts, nodes_read_parts);
+}
+
 enum link_condition cluster_map_link_condition(const struct cluster_map_node *node)
 {
     return node != NULL ? atomic_load(&node->link.condition) : LINK_GOOD;

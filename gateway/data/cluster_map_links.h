@@ -33,6 +33,8 @@ void cluster_map_link_set_local(struct cluster_map_node *node, bool is_local); /
 uint64_t cluster_map_links_round_trip_ns(const struct cluster_map_shard *shards, unsigned count);
 /* Whether all nodes understand node_shard_read.further_cells. At first they do not. */
 void cluster_map_set_nodes_read_runs(struct cluster_map *map, bool nodes_read_runs);
+/* Likewise for node_shard_read.part_bytes. */
+void cluster_map_set_nodes_read_parts(struct cluster_map *map, bool nodes_read_parts);
 /* Sends a small question, and then a probe. */
 void cluster_map_link_test(struct cluster_map *map, struct cluster_map_node *node);
 /* The parameters are those of link_health_transfer(). */

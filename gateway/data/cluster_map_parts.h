@@ -42,7 +42,7 @@ struct cluster_map {
     _Atomic uint64_t disk_returns;
     _Atomic uint64_t fill;                    /* counts the changes of their free bytes */
     _Atomic uint64_t groups_compared;         /* by placements that drawing did not settle */
-    atomic_bool counts_only_disks, nodes_read_runs;
+    atomic_bool counts_only_disks, nodes_read_runs, nodes_read_parts;
     atomic_int watched_links;
     _Atomic uint64_t watch_due_ns;
     _Atomic uint64_t avoids_disks_until_ns; /* the latest disk_health.avoided_until_ns */

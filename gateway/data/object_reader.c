@@ -541,6 +541,19 @@ static struct unit_cached cached_of(const struct object_reader *reader, const st
     };
 }
 
+/* A cache needs all that it keeps, and a compressed extent's table may come with frames. */
+static void unit_narrow(struct read_unit *unit, const struct stretch *stretch)
+{
+    if (extent_is_compressed(unit->extent) || extent_is_tiered(unit->extent)) {
+        return;
+    }
+    if (unit->cached.cache != NULL) {
+        read_unit_narrow(unit, unit->cached.kept_first, unit->cached.kept_end - unit->cached.kept_first);
+    } else {
+        read_unit_narrow(unit, stretch->first, stretch->length);
+    }
+}
+
 /* Neither ciphertext leaves for want of a key, nor bytes that no tag covers where there is one. */
 static bool seal_fits(const struct object_reader *reader, const struct extent *extent)
 {
@@ -639,6 +652,7 @@ static bool plan_unit(struct object_reader *reader)
     if (reader->params.cache != NULL) {
         unit->cached = cached_of(reader, here, &stretch);
     }
+    unit_narrow(unit, &stretch);
     unit->budget_bytes = read_unit_bytes(unit);
     if (extent_is_compressed(&here->extent)) {
         frames_plan(reader, unit, &stretch);
@@ -815,10 +829,8 @@ static bool head_take(struct object_reader *reader, const struct read_unit *head
     if (extent_is_compressed(&ref->extent)) {
         return unit_expand(head, head->frames, offset, left, ret_bytes, ret_buffer);
     }
-    struct geometry_piece piece = geometry_piece_at(&head->geometry, offset, left);
     struct buffer *buffer = NULL;
-    struct slice cell = read_unit_cell(head, piece.cell, piece.stripe, &buffer);
-    *ret_bytes = slice_of(cell.data + piece.offset, piece.length);
+    *ret_bytes = read_unit_piece(head, geometry_piece_at(&head->geometry, offset, left), &buffer);
     *ret_buffer = buffer_ref(buffer);
     return true;
 }

@@ -12,6 +12,7 @@
 #include "gateway/data/tier_read.h"
 
 #define LIMITED_MAX 200 /* asks of a full node, one a tick, before its shard counts as unavailable */
+#define PART_SAVING_BYTES_MIN 8192u                /* less does not repay the node's check and copy */
 #define LOOKUP_NS UINT64_C(1000000000) /* that a cache's disk is waited for */
 #define FORCED_HEDGE_NS UINT64_C(1000000000) /* a read that is so much later than late is hedged even without credit */
 
@@ -105,6 +106,15 @@ void read_unit_want_range(struct read_unit *unit, uint64_t offset, uint64_t leng
     }
 }
 
+void read_unit_narrow(struct read_unit *unit, uint64_t offset, uint64_t length)
+{
+    const struct geometry_piece piece = geometry_piece_at(&unit->geometry, offset, length);
+    const uint32_t unused_bytes = geometry_stripe_cell_bytes(&unit->geometry, piece.stripe) - piece.length;
+    if (piece.length == length && unused_bytes >= PART_SAVING_BYTES_MIN && unit->where[piece.cell].reads_parts) {
+        unit->part = piece;
+    }
+}
+
 /* Bytes of cells [first, end) of any shard. */
 static uint64_t run_bytes(const struct read_unit *unit, uint32_t first, uint32_t end)
 {
@@ -137,6 +147,11 @@ static void shard_bad(struct read_unit *unit, unsigned shard, enum errc status)
     }
 }
 
+static uint64_t reply_bytes(const struct read_unit *unit, const struct shard_call *call)
+{
+    return call->is_part ? unit->part.length : run_bytes(unit, call->first_cell, call->first_cell + call->cell_count);
+}
+
 /* Is the reply what the record says and what its checksums say? */
 static enum errc reply_check(const struct read_unit *unit, const struct shard_call *call)
 {
@@ -148,8 +163,7 @@ static enum errc reply_check(const struct read_unit *unit, const struct shard_ca
     const struct buffer *buffer = call->call.reply_payloads[0];
     uint32_t end = call->first_cell + call->cell_count;
     if (reply.cell_bytes != unit->extent->code.cell_bytes || reply.shard_cell_count != unit->geometry.stripe_count ||
-        reply.cell_crcs.len != (size_t)call->cell_count * 4 ||
-        buffer->len != run_bytes(unit, call->first_cell, end)) {
+        reply.cell_crcs.len != (size_t)call->cell_count * 4 || buffer->len != reply_bytes(unit, call)) {
         return ERRC_CORRUPT;
     }
     if (reply.shard_bytes != 0 && reply.shard_bytes != unit->geometry.shard_bytes) {
@@ -157,7 +171,7 @@ static enum errc reply_check(const struct read_unit *unit, const struct shard_ca
     }
     const uint8_t *at = buffer->data;
     for (uint32_t stripe = call->first_cell; stripe < end && !call->call.reply_checked; stripe++) {
-        uint32_t bytes = geometry_stripe_cell_bytes(&unit->geometry, stripe);
+        uint32_t bytes = call->is_part ? unit->part.length : geometry_stripe_cell_bytes(&unit->geometry, stripe);
         if (crc32c(at, bytes) != load_le32(reply.cell_crcs.data + (size_t)(stripe - call->first_cell) * 4)) {
             return ERRC_CORRUPT;
         }
@@ -173,7 +187,8 @@ static void shard_good(struct read_unit *unit, struct shard_call *call)
     s->buffer = call->call.reply_payloads[0];
     call->call.reply_payload_count = 0; /* the reference is ours now */
     s->have_first = call->first_cell;
-    s->have_end = call->first_cell + call->cell_count;
+    s->have_end = call->is_part ? call->first_cell : call->first_cell + call->cell_count;
+    s->has_part = call->is_part;
     s->state = UNIT_GOOD;
 }
 
@@ -240,9 +255,15 @@ static struct shard_call *read_call_new(struct read_unit *unit, unsigned shard, 
         .first_cell = first,
         .cell_count = end - first,
     };
-    if (is_part_of_run(unit, shard, end)) {
+    /* Only the first call is narrowed: a later one may have to serve as a source for decoding. */
+    call->is_part = unit->part.length > 0 && shard == unit->part.cell && unit->shards[shard].state == UNIT_UNTRIED;
+    if (call->is_part) {
+        message.part_offset = unit->part.offset;
+        message.part_bytes = unit->part.length;
+    } else if (is_part_of_run(unit, shard, end)) {
         message.further_cells = unit->run_end - end;
     }
+    call->call.reply_bytes = (uint32_t)reply_bytes(unit, call);
     node_shard_read_encode(&call->head, &message);
     return call;
 }
@@ -368,6 +389,7 @@ static void decode_targets(struct read_unit *unit, uint32_t lost, unsigned sourc
         buffer_unref(s->buffer);
         s->have_first = first;
         s->have_end = end;
+        s->has_part = false;
         if (unit->extent->code.matrix == MATRIX_COPIES) {
             s->buffer = buffer_ref(unit->shards[source].buffer);
             s->have_first = unit->shards[source].have_first;
@@ -384,6 +406,18 @@ static uint8_t *cell_at(const struct read_unit *unit, unsigned shard, uint32_t s
     const struct unit_shard *s = &unit->shards[shard];
     return s->buffer->data + geometry_cell_offset(&unit->geometry, stripe) -
            geometry_cell_offset(&unit->geometry, s->have_first);
+}
+
+static uint8_t *piece_at(const struct read_unit *unit, struct geometry_piece piece)
+{
+    const struct unit_shard *s = &unit->shards[piece.cell];
+    if (!s->has_part) {
+        ASSERT(s->have_first <= piece.stripe && piece.stripe < s->have_end);
+        return cell_at(unit, piece.cell, piece.stripe) + piece.offset;
+    }
+    const struct geometry_piece *part = &unit->part;
+    ASSERT(piece.stripe == part->stripe && piece.offset >= part->offset && piece.offset + piece.length <= part->offset + part->length);
+    return s->buffer->data + (piece.offset - part->offset);
 }
 
 static enum errc unit_decode(struct read_unit *unit, uint32_t sources, uint32_t lost, uint32_t first, uint32_t end)
@@ -488,7 +522,7 @@ static struct edge_batch *cached_batch(const struct read_unit *unit)
         uint64_t cell_first = at - piece.offset, first = cell_first > cached->kept_first ? cell_first : cached->kept_first;
         at += piece.length;
         const struct edge_key key = { cached->nonce, unit->extent->id, (uint32_t)first, (uint32_t)(at - first) };
-        edge_batch_add(batch, &key, unit->shards[piece.cell].buffer, cell_at(unit, piece.cell, piece.stripe) + (first - cell_first));
+        edge_batch_add(batch, &key, unit->shards[piece.cell].buffer, piece_at(unit, geometry_piece_at(&unit->geometry, first, at - first)));
     }
     return batch;
 }
@@ -784,6 +818,13 @@ void read_unit_tick(struct read_unit *unit, uint64_t now_ns, uint64_t hedge_ns)
     if (changed) {
         unit_step(unit);
     }
+}
+
+struct slice read_unit_piece(const struct read_unit *unit, struct geometry_piece piece, struct buffer **ret_buffer)
+{
+    ASSERT(unit->state == UNIT_READY);
+    *ret_buffer = unit->shards[piece.cell].buffer;
+    return slice_of(piece_at(unit, piece), piece.length);
 }
 
 struct slice read_unit_cell(const struct read_unit *unit, unsigned shard, uint32_t stripe, struct buffer **ret_buffer)

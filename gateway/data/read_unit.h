@@ -13,6 +13,7 @@
  * Every cell is checked against the CRC32C that came with it, unless a node of this process has just done so (rpc.h), and the reply
  * against the extent's record before use. A node in another process may leave the check to us, so a wrong answer is asked for once more
  * with SHARD_FETCH, which the node always checks. It then reports the damage, or sends good cells if they were damaged on the way.
+ * A part of a cell comes with a CRC of its own, which the node computes before it checks the whole cell. Decoding always uses whole cells.
  * A tiered extent counts as a single shard whose cells are its blocks, and is fetched by tier_read.h.
  * Thread: its executor. on_change runs there, never inside a call of the owner.
  */
@@ -39,6 +40,7 @@ struct unit_shard {
     uint32_t ask_first, ask_end;   /* of the call under way */
     uint32_t have_first, have_end; /* of the buffer */
     struct buffer *buffer;
+    bool has_part;                 /* the buffer has only the unit's `part`, and counts as holding no stripe */
     unsigned limited;              /* times that the node said LIMIT */
     bool is_rechecked;             /* an answer was wrong, so the node is asked to check the cells itself */
     bool is_doubted;               /* an answer was late, so the node has been asked whether it is there */
@@ -64,6 +66,7 @@ struct read_unit {
     enum errc status;              /* of FAILED: UNAVAILABLE, CORRUPT, INTERNAL */
     struct unit_shard shards[CODE_SHARDS_MAX];
     struct list calls;
+    struct geometry_piece part;    /* of read_unit_narrow(); its length is 0 if whole cells are wanted */
     uint64_t first, end;           /* the owner's: object offsets that it holds */
     uint64_t budget_bytes;         /* the owner's */
     struct frame_table *frames;    /* the owner's, of a compressed extent */
@@ -94,6 +97,8 @@ MUST_CHECK enum errc read_unit_new_at(struct data_store *store, struct executor 
 void read_unit_want_range(struct read_unit *unit, uint64_t offset, uint64_t length);
 /* Wants cells [first, end) of a shard, parity too. */
 void read_unit_want(struct read_unit *unit, unsigned shard, uint32_t first, uint32_t end);
+/* After that: nothing else of the extent will be used. If this is a small part of one cell, its node may send just the part. */
+void read_unit_narrow(struct read_unit *unit, uint64_t offset, uint64_t length);
 /* Memory that its buffers will take when nothing is lost. */
 uint64_t read_unit_bytes(const struct read_unit *unit);
 /* Before the start: does without slow disks where others have all that is wanted. For who would rather decode than wait. */
@@ -108,7 +113,9 @@ void read_unit_start(struct read_unit *unit);
 void read_unit_start_near(struct read_unit *unit);
 /* Time goes on: hedges what is slow, gives up what is dead, asks again where the node was full. */
 void read_unit_tick(struct read_unit *unit, uint64_t now_ns, uint64_t hedge_ns);
-/* READY: the cell's bytes (wanted stripes only); the buffer is borrowed from the unit. */
+/* READY: wanted bytes of one cell; the buffer is borrowed from the unit. */
+struct slice read_unit_piece(const struct read_unit *unit, struct geometry_piece piece, struct buffer **ret_buffer);
+/* Likewise a whole cell, unless the unit was narrowed. */
 struct slice read_unit_cell(const struct read_unit *unit, unsigned shard, uint32_t stripe, struct buffer **ret_buffer);
 /* At any time; calls under way end by themselves. */
 void read_unit_free(struct read_unit *unit);

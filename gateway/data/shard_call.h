@@ -27,6 +27,7 @@ struct shard_call {
     struct span_context span;                  /* of which it is a part; the owner's, before the start */
     unsigned shard;                            /* index */
     uint32_t first_cell, cell_count;           /* of reads and writes */
+    bool is_part;                              /* a read of a part of its one cell */
     bool tries;                                /* a read of a disk that was late: its answer may show that it is well */
     enum errc status;                          /* of the answer */
     void *owner;                               /* NULL: detached */

@@ -11,8 +11,7 @@ static void stored_take(const struct read_unit *unit, uint64_t at, uint64_t end,
 {
     while (at < end) {
         struct buffer *ignored;
-        const struct geometry_piece piece = geometry_piece_at(&unit->geometry, at, end - at);
-        const struct slice bytes = slice_of(read_unit_cell(unit, piece.cell, piece.stripe, &ignored).data + piece.offset, piece.length);
+        const struct slice bytes = read_unit_piece(unit, geometry_piece_at(&unit->geometry, at, end - at), &ignored);
         if (opener != NULL) {
             aead_update(opener, bytes, target);
         } else {

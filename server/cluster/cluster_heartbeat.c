@@ -84,6 +84,7 @@ static void map_follow(struct cluster_heartbeat *beat, struct rpc_channel *leade
     struct server *server = beat->server;
     cluster_map_set_counts_machines(server->map, !reply->counts_only_disks);
     cluster_map_set_nodes_read_runs(server->map, reply->nodes_read_runs);
+    cluster_map_set_nodes_read_parts(server->map, reply->nodes_read_parts);
     beat->leader = leader;
     beat->follows_changes = reply->offers_changes;
     if (!reply->offers_changes) {

@@ -91,7 +91,7 @@ static int node_end(void **state)
 static uint64_t cells_read_ahead(uint32_t first_cell, uint32_t further_cells)
 {
     const struct shard_header header = test_shard_header(&fixture.client, &long_shard);
-    const struct node_shard_read message = { fixture.client.disk, header.extent, header.index, first_cell, 4, further_cells };
+    const struct node_shard_read message = { fixture.client.disk, header.extent, header.index, first_cell, 4, further_cells, 0, 0 };
     struct enc head = ENC_INIT;
     node_shard_read_encode(&head, &message);
     struct rpc_call call = { .method = RPC_NODE_SHARD_READ, .head = enc_slice(&head) };

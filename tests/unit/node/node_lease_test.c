@@ -113,7 +113,7 @@ static enum errc commit(void)
 static enum errc cells_ask(uint16_t method, const struct rpc_peer *peer)
 {
     struct enc head = ENC_INIT;
-    node_shard_read_encode(&head, &(struct node_shard_read){ client.disk, test_extent(shard.id), 1, 0, 2, 0 });
+    node_shard_read_encode(&head, &(struct node_shard_read){ client.disk, test_extent(shard.id), 1, 0, 2, 0, 0, 0 });
     return send(method, peer, &head, NULL);
 }
 
