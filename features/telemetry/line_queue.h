@@ -2,7 +2,8 @@
  * line_queue - lines on their way to one outlet, in order. What the outlet does not take is offered again after a pause.
  *
  * A line for which there is no room is counted, and told of where it would have stood.
- * Thread: line_queue_add() any; all else the executor.  Memory: kind->bytes_max that wait, and as much that is being passed on.
+ * Thread: line_queue_add() any, and it takes no lock while the queue is awake and has room; all else the executor.
+ * Memory: kind->bytes_max that wait, and as much that is being passed on.
  */
 #ifndef FEATURES_TELEMETRY_LINE_QUEUE_H
 #define FEATURES_TELEMETRY_LINE_QUEUE_H
@@ -15,6 +16,7 @@
 
 #define LINE_GATHER_MS 50
 
+struct gathered_line;
 struct line_queue;
 
 struct line_kind {
@@ -33,9 +35,11 @@ struct line_queue {
 
     _Atomic uint64_t passed, lost, waiting; /* lines */
 
-    pthread_mutex_t lock;
-    struct enc gathered;
-    uint64_t untold;                   /* lost, after those that are gathered */
+    _Atomic(struct gathered_line *) newest; /* a stack; NULL: it is closed, and a line must take the lock */
+    atomic_size_t gathered_bytes;
+
+    pthread_mutex_t lock;    /* for opening and closing the stack, and for changing the rest */
+    _Atomic uint64_t untold; /* lost, after those that are gathered */
     bool is_awake, has_ended;
 
     /* the executor's */

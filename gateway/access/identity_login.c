@@ -293,7 +293,7 @@ static struct built_principal *session_build(struct identity_set *set, struct id
 }
 
 /* The access key is part of it: a token is good with its own only. */
-static struct identity_term session_term(struct slice access_key, struct slice token)
+struct identity_term identity_login_session_term(struct slice access_key, struct slice token)
 {
     uint8_t hashes[SHA256_BYTES + IDENTITY_TERM_BYTES], hash[SHA256_BYTES];
     struct identity_term term = identity_term_key(access_key);
@@ -307,7 +307,7 @@ static struct identity_term session_term(struct slice access_key, struct slice t
 enum login_outcome identity_login_session(struct identity_set *set, struct slice access_key, struct slice token, uint64_t wall_ms,
                                           struct identity_login *ret)
 {
-    const struct identity_term term = session_term(access_key, token);
+    const struct identity_term term = identity_login_session_term(access_key, token);
     const uint64_t misses = identity_set_misses(set);
     struct identity_entry *entry = identity_set_session(set, term, access_key, token);
     if (entry == NULL || wall_ms >= entry->session->expires_ms) {

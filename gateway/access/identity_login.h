@@ -29,6 +29,8 @@ struct identity_login {
 enum login_outcome identity_login_key(struct identity_set *set, struct slice access_key, uint64_t wall_ms, struct identity_login *ret);
 enum login_outcome identity_login_session(struct identity_set *set, struct slice access_key, struct slice token, uint64_t wall_ms,
                                           struct identity_login *ret);
+/* A hash of both, which names the session. */
+struct identity_term identity_login_session_term(struct slice access_key, struct slice token);
 
 /* Of a user or role that is not damaged, as he is with a key that has no policy. Never NULL for a set with a source. */
 struct principal *identity_principal(struct identity_set *set, const struct identity *holder);

@@ -3,7 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
-#include "common/base/spin_lock.h"
+#include "common/base/sharded_lock.h"
 #include "common/rpc/rpc_schema.h"
 
 #include <string.h>
@@ -21,17 +21,21 @@
 struct metadata_failover {
     struct env *env;
     uint8_t client[META_CLIENT_BYTES];
-    struct spin_lock lock;                  /* guards what follows */
-    uint64_t follower_failures;
-    unsigned voter_count, leader;
+    _Atomic uint64_t follower_failures;
+    atomic_uint reads;       /* under way */
+    _Atomic uint64_t end_ns; /* of every op, 0: none */
+
+    struct sharded_lock lock; /* guards the list of voters. The holder of any shard may change its atomics */
+    unsigned voter_count;
     struct metadata_voter voters[METADATA_VOTERS_MAX];
-    uint64_t shunned_ns[METADATA_VOTERS_MAX]; /* gets no read before this, and then one to try it; 0: it answers */
-    unsigned reads;                         /* under way */
-    unsigned reader;                        /* whose turn it was last */
+    _Atomic uint64_t shunned_ns[METADATA_VOTERS_MAX]; /* gets no read before this, and then one to try it; 0: it answers */
+    atomic_uint leader;
+    atomic_uint reader; /* whose turn it was last */
     void (*on_unknown)(void *data, const struct meta_leader *leader);
     void *on_unknown_data;
-    uint64_t counter;                       /* of names */
-    uint64_t end_ns;                        /* of every op, 0: none */
+
+    struct spin_lock names_lock; /* guards what follows */
+    uint64_t counter;
     unsigned free_count;
     uint16_t free_places[PLACES];           /* a stack */
 };
@@ -40,7 +44,8 @@ struct metadata_failover *failover_create(struct env *env)
 {
     struct metadata_failover *failover = mem_zalloc(sizeof(*failover));
     failover->env = env;
-    spin_lock_init(&failover->lock);
+    sharded_lock_init(&failover->lock);
+    spin_lock_init(&failover->names_lock);
     env_random(env, failover->client, sizeof(failover->client));
     failover->free_count = PLACES;
     for (unsigned i = 0; i < PLACES; i++) {
@@ -59,7 +64,7 @@ void failover_voters(struct metadata_failover *failover, const struct metadata_v
                      void (*on_unknown)(void *data, const struct meta_leader *leader), void *data)
 {
     ASSERT(count >= 1 && count <= METADATA_VOTERS_MAX);
-    spin_lock_take(&failover->lock);
+    sharded_lock_take_all(&failover->lock);
     struct node_id leader = failover->voters[failover->leader].node;
     failover->leader = 0;
     for (unsigned i = 0; i < count; i++) {
@@ -70,21 +75,19 @@ void failover_voters(struct metadata_failover *failover, const struct metadata_v
     failover->voter_count = count;
     failover->on_unknown = on_unknown;
     failover->on_unknown_data = data;
-    spin_lock_give(&failover->lock);
+    sharded_lock_give_all(&failover->lock);
 }
 
 void failover_hurry(struct metadata_failover *failover, uint64_t end_ns)
 {
-    spin_lock_take(&failover->lock);
     failover->end_ns = end_ns;
-    spin_lock_give(&failover->lock);
 }
 
 /* ---- names ---- */
 
 enum errc failover_name(struct metadata_failover *failover, struct meta_op *op, struct meta_request *ret_request)
 {
-    spin_lock_take(&failover->lock);
+    spin_lock_take(&failover->names_lock);
     bool room = failover->free_count > 0;
     if (room) {
         unsigned place = failover->free_places[--failover->free_count];
@@ -93,48 +96,51 @@ enum errc failover_name(struct metadata_failover *failover, struct meta_op *op, 
         ret_request->client[META_CLIENT_BYTES - 1] ^= (uint8_t)(place / META_REQUESTS_KEPT);
         ret_request->number = ++failover->counter * META_REQUESTS_KEPT + place % META_REQUESTS_KEPT;
     }
-    spin_lock_give(&failover->lock);
+    spin_lock_give(&failover->names_lock);
     return room ? ERRC_OK : ERRC_LIMIT;
 }
 
 static void name_give(struct metadata_failover *failover, struct meta_op *op)
 {
     if (op->place > 0) {
-        spin_lock_take(&failover->lock);
+        spin_lock_take(&failover->names_lock);
         failover->free_places[failover->free_count++] = (uint16_t)(op->place - 1);
-        spin_lock_give(&failover->lock);
+        spin_lock_give(&failover->names_lock);
         op->place = 0;
     }
 }
 
-/* ---- reads: under the lock ---- */
+/* ---- reads: under a shard of the lock ---- */
 
 /* Bits of those that may get a read now: of this zone, if `near`. */
-static unsigned readers(const struct metadata_failover *failover, uint64_t now_ns, bool near)
+static unsigned readers(const struct metadata_failover *failover, unsigned leader, uint64_t now_ns, bool near)
 {
     unsigned bits = 0;
     for (unsigned i = 0; i < failover->voter_count; i++) {
         const struct metadata_reach *reach = failover->voters[i].reach;
-        bool answers = i == failover->leader || (reach != NULL && atomic_load(&reach->reads) && now_ns >= failover->shunned_ns[i]);
+        bool answers = i == leader || (reach != NULL && atomic_load(&reach->reads) && now_ns >= failover->shunned_ns[i]);
         bits |= answers && (!near || (reach != NULL && atomic_load(&reach->is_near))) ? 1u << i : 0;
     }
     return bits;
 }
 
-static unsigned reader_choose(struct metadata_failover *failover, const struct meta_op *op, uint64_t now_ns)
+static unsigned reader_choose(struct metadata_failover *failover, unsigned leader, const struct meta_op *op, uint64_t now_ns)
 {
     bool is_auto = op->client->reads == METADATA_READS_AUTO;
-    unsigned bits = is_auto ? readers(failover, now_ns, true) : 0;
-    bits = bits != 0 ? bits : readers(failover, now_ns, false);
-    if (is_auto && (bits >> failover->leader & 1) != 0 && failover->reads <= BUSY_READS && !op->is_long) {
-        return failover->leader;
+    unsigned bits = is_auto ? readers(failover, leader, now_ns, true) : 0;
+    bits = bits != 0 ? bits : readers(failover, leader, now_ns, false);
+    if (is_auto && (bits >> leader & 1) != 0 && failover->reads <= BUSY_READS && !op->is_long) {
+        return leader;
     }
+    unsigned reader = failover->reader; /* two threads may take the same turn, which does no harm */
     do {
-        failover->reader = (failover->reader + 1) % failover->voter_count;
-    } while ((bits >> failover->reader & 1) == 0);
-    uint64_t *shunned_ns = &failover->shunned_ns[failover->reader];
-    *shunned_ns = *shunned_ns > 0 ? now_ns + SHUNNED_MS * NS_PER_MS : 0;
-    return failover->reader;
+        reader = (reader + 1) % failover->voter_count;
+    } while ((bits >> reader & 1) == 0);
+    failover->reader = reader;
+    if (failover->shunned_ns[reader] > 0) {
+        failover->shunned_ns[reader] = now_ns + SHUNNED_MS * NS_PER_MS;
+    }
+    return reader;
 }
 
 /* ---- attempts ---- */
@@ -149,13 +155,13 @@ static uint64_t sooner(uint64_t a, uint64_t b)
 static void attempt(struct metadata_failover *failover, struct meta_op *op)
 {
     uint64_t until = env_now_ns(failover->env) + op->attempt_ms * NS_PER_MS;
-    spin_lock_take(&failover->lock);
+    const unsigned shard = sharded_lock_take_own(&failover->lock);
     op->until_ns = sooner(op->until_ns, failover->end_ns);
     unsigned at = op->voter < failover->voter_count ? op->voter : failover->leader;
     struct rpc_channel *channel = failover->voters[at].channel;
     op->voter = (uint8_t)at;
     op->tried |= (uint16_t)(1u << at);
-    spin_lock_give(&failover->lock);
+    sharded_lock_give(&failover->lock, shard);
     op->call.deadline_ns = sooner(until, op->until_ns);
     rpc_call_start(channel, &op->call);
 }
@@ -171,11 +177,12 @@ void failover_begin(struct metadata_failover *failover, struct meta_op *op)
     op->hinted = false;
     op->unknown = false;
     uint64_t now_ns = op->is_read ? env_now_ns(failover->env) : 0;
-    spin_lock_take(&failover->lock);
+    const unsigned shard = sharded_lock_take_own(&failover->lock);
     failover->reads += op->is_read ? 1 : 0;
-    op->voter = (uint8_t)(op->is_read ? reader_choose(failover, op, now_ns) : failover->leader);
-    op->call.method = op->voter != failover->leader ? RPC_META_READ : op->call.method;
-    spin_lock_give(&failover->lock);
+    const unsigned leader = failover->leader;
+    op->voter = (uint8_t)(op->is_read ? reader_choose(failover, leader, op, now_ns) : leader);
+    op->call.method = op->voter != leader ? RPC_META_READ : op->call.method;
+    sharded_lock_give(&failover->lock, shard);
     attempt(failover, op);
 }
 
@@ -197,7 +204,7 @@ static bool hint_take(struct metadata_failover *failover, const struct meta_op *
         meta_leader_decode(enc_slice(&op->call.reply), NULL, &leader) != ERRC_OK || node_id_is_zero(leader.node)) {
         return false;
     }
-    spin_lock_take(&failover->lock);
+    const unsigned shard = sharded_lock_take_own(&failover->lock);
     for (unsigned i = 0; i < failover->voter_count && !known; i++) {
         known = node_id_equal(failover->voters[i].node, leader.node);
         *ret_voter = known ? i : *ret_voter;
@@ -205,7 +212,7 @@ static bool hint_take(struct metadata_failover *failover, const struct meta_op *
     if (!known) {
         on_unknown = failover->on_unknown;
     }
-    spin_lock_give(&failover->lock);
+    sharded_lock_give(&failover->lock, shard);
     if (on_unknown != NULL) {
         on_unknown(failover->on_unknown_data, &leader);
     }
@@ -217,12 +224,12 @@ static bool next_take(struct metadata_failover *failover, const struct meta_op *
 {
     bool found = false;
     unsigned passed = passed_over(op);
-    spin_lock_take(&failover->lock);
+    const unsigned shard = sharded_lock_take_own(&failover->lock);
     for (unsigned i = 1; i <= failover->voter_count && !found; i++) {
         *ret_voter = (op->voter + i) % failover->voter_count;
         found = (passed >> *ret_voter & 1) == 0;
     }
-    spin_lock_give(&failover->lock);
+    sharded_lock_give(&failover->lock, shard);
     return found;
 }
 
@@ -278,9 +285,7 @@ static void end(struct metadata_failover *failover, struct meta_op *op)
     }
     name_give(failover, op);
     if (op->is_read) {
-        spin_lock_take(&failover->lock);
         failover->reads--;
-        spin_lock_give(&failover->lock);
     }
 }
 
@@ -289,11 +294,11 @@ static bool read_again(struct metadata_failover *failover, struct meta_op *op)
 {
     uint64_t now_ns = op->call.status != ERRC_OK ? env_now_ns(failover->env) : 0;
     bool again = op->call.status != ERRC_OK && (op->until_ns == 0 || now_ns < op->until_ns);
-    spin_lock_take(&failover->lock);
+    const unsigned shard = sharded_lock_take_own(&failover->lock);
     failover->shunned_ns[op->voter] = op->call.status != ERRC_OK ? now_ns + SHUNNED_MS * NS_PER_MS : 0;
     failover->follower_failures += op->call.status != ERRC_OK ? 1 : 0;
     op->voter = (uint8_t)failover->leader;
-    spin_lock_give(&failover->lock);
+    sharded_lock_give(&failover->lock, shard);
     if (!again) {
         end(failover, op);
         return false;
@@ -312,9 +317,11 @@ bool failover_again(struct metadata_failover *failover, struct meta_op *op)
         return read_again(failover, op);
     }
     if (!worth_repeating(op)) {
-        spin_lock_take(&failover->lock);
-        failover->leader = op->voter < failover->voter_count ? op->voter : failover->leader;
-        spin_lock_give(&failover->lock);
+        const unsigned shard = sharded_lock_take_own(&failover->lock);
+        if (op->voter < failover->voter_count && op->voter != failover->leader) {
+            failover->leader = op->voter;
+        }
+        sharded_lock_give(&failover->lock, shard);
         end(failover, op);
         return false;
     }
@@ -345,8 +352,5 @@ bool failover_again(struct metadata_failover *failover, struct meta_op *op)
 
 uint64_t failover_follower_failures(struct metadata_failover *failover)
 {
-    spin_lock_take(&failover->lock);
-    uint64_t failures = failover->follower_failures;
-    spin_lock_give(&failover->lock);
-    return failures;
+    return failover->follower_failures;
 }

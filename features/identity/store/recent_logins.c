@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define SHARD_ENTRIES 16
+#define SHARD_ENTRIES 64
 
 struct entry {
     struct identity_term key;    /* a hash, so the time of a comparison does not tell how much of a key is right */

@@ -1,5 +1,5 @@
 /*
- * recent_logins - the access keys that each shard of threads has just looked up, so that their next requests need no common lock.
+ * recent_logins - the keys and sessions that each shard of threads has just looked up, so that their next requests need no common lock.
  *
  * It repeats answers, and does not know when they change: its owner clears it before that. Thread: any.
  */

@@ -322,8 +322,9 @@ static bool is_root_in_person(const struct principal *principal)
     return principal->kind == PRINCIPAL_ROOT && (principal->session == NULL || principal->session->use != SESSION_FOR_LINK);
 }
 
-/* token NULL: a permanent key. */
-static bool login(struct users_directory *directory, struct slice access_key, const struct slice *token, struct auth_identity *ret_identity)
+/* token NULL: a permanent key. `recent` is the name under which the login is remembered, or NULL. */
+static bool login(struct users_directory *directory, struct slice access_key, const struct slice *token, const struct identity_term *recent,
+                  struct auth_identity *ret_identity)
 {
     static const enum s3_error refusals[] = { [LOGIN_UNKNOWN] = S3_ERROR_INVALID_ACCESS_KEY_ID, [LOGIN_BAD_TOKEN] = S3_ERROR_INVALID_TOKEN,
                                               [LOGIN_EXPIRED] = S3_ERROR_EXPIRED_TOKEN, [LOGIN_VOID] = S3_ERROR_INVALID_ACCESS_KEY_ID };
@@ -348,8 +349,8 @@ static bool login(struct users_directory *directory, struct slice access_key, co
         if (wall_ms >= *found.note_ms) {
             use_note(directory, access_key, &found, wall_ms, service);
         }
-        if (token == NULL && !directory->set_may_change) {
-            recent_logins_add(directory->recent, identity_term_key(access_key), &found);
+        if (recent != NULL && !directory->set_may_change) {
+            recent_logins_add(directory->recent, *recent, &found);
         }
     } else if (identity_set_misses(set) != misses) {
         ret_identity->refusal = S3_ERROR_SLOW_DOWN;
@@ -362,11 +363,11 @@ static bool login(struct users_directory *directory, struct slice access_key, co
     return outcome == LOGIN_OK && !is_turned_off && !must_wait;
 }
 
-static bool login_again(struct users_directory *directory, struct slice access_key, struct auth_identity *ret_identity)
+static bool login_again(struct users_directory *directory, struct identity_term term, struct auth_identity *ret_identity)
 {
     struct principal *principal = NULL;
     struct slice secret = SLICE_EMPTY;
-    if (!recent_logins_find(directory->recent, identity_term_key(access_key), env_wall_ms(directory->config.env), &principal, &secret)) {
+    if (!recent_logins_find(directory->recent, term, env_wall_ms(directory->config.env), &principal, &secret)) {
         return false;
     }
     identity_fill(secret, principal, ret_identity);
@@ -379,7 +380,8 @@ static bool key_find(void *data, struct slice access_key, struct auth_identity *
     struct users_directory *directory = data;
     const struct credentials *root = directory->config.credentials;
     if (!slice_equal_str(access_key, root->access_key)) {
-        return login_again(directory, access_key, ret_identity) || login(directory, access_key, NULL, ret_identity);
+        const struct identity_term term = identity_term_key(access_key);
+        return login_again(directory, term, ret_identity) || login(directory, access_key, NULL, &term, ret_identity);
     }
     if (directory->config.refuses_root) {
         root_refuse(ret_identity);
@@ -391,7 +393,11 @@ static bool key_find(void *data, struct slice access_key, struct auth_identity *
 
 static bool session_find(void *data, struct slice access_key, struct slice token, struct auth_identity *ret_identity)
 {
-    return login(data, access_key, &token, ret_identity);
+    if (ret_identity->as_of_ms != 0) { /* what held at another time is neither remembered nor taken from memory */
+        return login(data, access_key, &token, NULL, ret_identity);
+    }
+    const struct identity_term term = identity_login_session_term(access_key, token);
+    return login_again(data, term, ret_identity) || login(data, access_key, &token, &term, ret_identity);
 }
 
 struct auth_identities users_directory_identities(struct users_directory *directory)

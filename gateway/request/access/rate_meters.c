@@ -2,9 +2,9 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "common/base/sharded_lock.h"
 #include "gateway/s3/metric_text.h"
 
-#include <pthread.h>
 #include <stdatomic.h>
 
 #define WHOLE           1000u /* wants are thousandths of a rate */
@@ -14,6 +14,7 @@
 #define CALLER_METERS 2 /* his account's, his key's */
 
 struct meter {
+    struct spin_lock lock; /* taken under one shard of the list's lock; the holder of all shards does without it */
     double tokens;       /* below 0: a debt */
     uint64_t filled_ns;
     uint32_t share;
@@ -26,7 +27,7 @@ struct meter {
 
 struct rate_meters {
     atomic_bool any, lifted;
-    pthread_mutex_t lock;
+    struct sharded_lock lock;
     struct enc setting;                 /* that the list borrows */
     struct rate_list list;
     struct meter (*meters)[RATE_KINDS]; /* as the list */
@@ -76,7 +77,7 @@ static void meter_carry(struct meter *meter, const struct meter *old, uint64_t o
 struct rate_meters *rate_meters_create(void)
 {
     struct rate_meters *meters = mem_zalloc(sizeof(*meters));
-    (void)pthread_mutex_init(&meters->lock, NULL);
+    sharded_lock_init(&meters->lock);
     return meters;
 }
 
@@ -90,7 +91,6 @@ static void list_free(struct rate_meters *meters)
 void rate_meters_destroy(struct rate_meters *meters)
 {
     list_free(meters);
-    (void)pthread_mutex_destroy(&meters->lock);
     mem_free(meters);
 }
 
@@ -102,6 +102,7 @@ static void rate_begin(const struct rate_meters *meters, const struct rate *rate
         if (old != NULL) {
             meter_carry(&ret[kind], &meters->meters[old - meters->list.rates][kind], old->per_second[kind], rate->per_second[kind]);
         }
+        spin_lock_init(&ret[kind].lock);
     }
 }
 
@@ -131,9 +132,9 @@ static enum errc list_replace(struct rate_meters *meters, struct slice setting, 
 
 enum errc rate_meters_set(struct rate_meters *meters, struct slice setting, uint64_t now_ns)
 {
-    (void)pthread_mutex_lock(&meters->lock);
+    sharded_lock_take_all(&meters->lock);
     enum errc rc = slice_equal(setting, enc_slice(&meters->setting)) ? ERRC_OK : list_replace(meters, setting, now_ns);
-    (void)pthread_mutex_unlock(&meters->lock);
+    sharded_lock_give_all(&meters->lock);
     return rc;
 }
 
@@ -149,8 +150,9 @@ void rate_meters_lift(struct rate_meters *meters)
 
 /* ---- callers ---- */
 
-/* The meters of one kind that somebody has. Under the lock. */
+/* The meters of one kind that somebody has. They stay locked until his_give(). */
 struct his {
+    unsigned shard;
     unsigned count;
     struct {
         struct meter *meter;
@@ -159,19 +161,29 @@ struct his {
     } of[CALLER_METERS];
 };
 
-static struct his his_find(const struct rate_meters *meters, struct rate_caller caller, enum rate_kind kind)
+/* An account's meter is always locked before a key's. */
+static struct his his_take(struct rate_meters *meters, struct rate_caller caller, enum rate_kind kind)
 {
+    struct his his = { .shard = sharded_lock_take_own(&meters->lock) };
     const struct rate *rates[CALLER_METERS] = { rate_list_find(&meters->list, RATE_OF_ACCOUNT, caller.account),
                                                 rate_list_find(&meters->list, RATE_OF_KEY, caller.access_key) };
-    struct his his = { .count = 0 };
     for (unsigned i = 0; i < CALLER_METERS; i++) {
         if (rates[i] != NULL && rates[i]->per_second[kind] > 0) {
             his.of[his.count].meter = &meters->meters[rates[i] - meters->list.rates][kind];
             his.of[his.count].per_second = rates[i]->per_second[kind];
+            spin_lock_take(&his.of[his.count].meter->lock);
             his.of[his.count++].scope = rates[i]->scope;
         }
     }
     return his;
+}
+
+static void his_give(struct rate_meters *meters, const struct his *his)
+{
+    for (unsigned i = 0; i < his->count; i++) {
+        spin_lock_give(&his->of[i].meter->lock);
+    }
+    sharded_lock_give(&meters->lock, his->shard);
 }
 
 /* The tokens that a meter must hold to admit a new request or transfer. */
@@ -233,14 +245,13 @@ static struct rate_verdict take(struct rate_meters *meters, struct rate_caller c
                                 uint64_t credit_ns, uint64_t now_ns)
 {
     ASSERT(amount > 0);
-    (void)pthread_mutex_lock(&meters->lock);
-    const struct his his = his_find(meters, caller, kind);
+    const struct his his = his_take(meters, caller, kind);
     for (unsigned i = 0; i < his.count; i++) {
         meter_fill(his.of[i].meter, his.of[i].per_second, now_ns);
     }
     struct rate_verdict verdict = is_first ? his_judge(&his, kind, credit_ns) : (struct rate_verdict){ .refused = false };
     verdict = verdict.refused ? verdict : his_charge(&his, amount, is_first && credit_ns == 0);
-    (void)pthread_mutex_unlock(&meters->lock);
+    his_give(meters, &his);
     return verdict;
 }
 
@@ -263,15 +274,14 @@ struct rate_verdict rate_meters_buy(struct rate_meters *meters, struct rate_call
 
 void rate_meters_return(struct rate_meters *meters, struct rate_caller caller, enum rate_kind kind, uint64_t amount)
 {
-    (void)pthread_mutex_lock(&meters->lock);
-    const struct his his = his_find(meters, caller, kind);
+    const struct his his = his_take(meters, caller, kind);
     for (unsigned i = 0; i < his.count; i++) {
         struct meter *meter = his.of[i].meter;
         meter->tokens += (double)amount;
         meter->round_used -= amount < meter->round_used ? amount : meter->round_used;
         meter->returned += amount;
     }
-    (void)pthread_mutex_unlock(&meters->lock);
+    his_give(meters, &his);
 }
 
 /* ---- between gateways ---- */
@@ -291,7 +301,7 @@ static uint16_t meter_want(struct meter *meter, uint64_t per_second, uint64_t ro
 
 void rate_meters_wants(struct rate_meters *meters, uint64_t now_ns, struct enc *out)
 {
-    (void)pthread_mutex_lock(&meters->lock);
+    sharded_lock_take_all(&meters->lock);
     for (size_t i = 0; i < meters->list.count; i++) {
         const struct rate *rate = &meters->list.rates[i];
         unsigned any = 0;
@@ -308,7 +318,7 @@ void rate_meters_wants(struct rate_meters *meters, uint64_t now_ns, struct enc *
         }
     }
     meters->round_ns = now_ns;
-    (void)pthread_mutex_unlock(&meters->lock);
+    sharded_lock_give_all(&meters->lock);
 }
 
 /* The wants of one gateway, read along the list: both are in the same order. */
@@ -361,7 +371,7 @@ void rate_meters_share(struct rate_meters *meters, const struct slice *wants, si
         heard[other].dec = dec_of(wants[other]);
         heard_next(&heard[other]);
     }
-    (void)pthread_mutex_lock(&meters->lock);
+    sharded_lock_take_all(&meters->lock);
     for (size_t i = 0; i < meters->list.count * RATE_KINDS; i++) {
         const struct rate *rate = &meters->list.rates[i / RATE_KINDS];
         unsigned kind = (unsigned)(i % RATE_KINDS);
@@ -372,7 +382,7 @@ void rate_meters_share(struct rate_meters *meters, const struct slice *wants, si
         meter_fill(meter, rate->per_second[kind], now_ns);
         meter->share = share_of(wanted, count);
     }
-    (void)pthread_mutex_unlock(&meters->lock);
+    sharded_lock_give_all(&meters->lock);
     mem_free(heard);
     mem_free(wanted);
 }
@@ -421,10 +431,10 @@ void rate_meters_write(struct rate_meters *meters, struct enc *out)
 {
     struct enc setting = ENC_INIT, copy = ENC_INIT;
     struct rate_list list;
-    (void)pthread_mutex_lock(&meters->lock);
+    sharded_lock_take_all(&meters->lock);
     enc_raw(&setting, meters->setting.data, meters->setting.len);
     enc_raw(&copy, meters->meters, meters->list.count * sizeof(meters->meters[0]));
-    (void)pthread_mutex_unlock(&meters->lock);
+    sharded_lock_give_all(&meters->lock);
     enum errc rc = rate_list_decode(enc_slice(&setting), &list);
     ASSERT(rc == ERRC_OK); /* as it was when it came */
     for (unsigned figure = 0; list.count > 0 && figure < FIGURES; figure++) {

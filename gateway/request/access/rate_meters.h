@@ -8,7 +8,7 @@
  * Gateways tell one another what part of each rate they want. Each takes the largest share that leaves every other one what it wants, or
  * as much as it has itself (max-min fairness); alone, that is all.
  *
- * The time is an argument. Thread: any; one lock, which is not taken where there are no rates.
+ * The time is an argument. Thread: any. Only callers that count against the same rate share a lock.
  */
 #ifndef GATEWAY_REQUEST_ACCESS_RATE_METERS_H
 #define GATEWAY_REQUEST_ACCESS_RATE_METERS_H
