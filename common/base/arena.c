@@ -4,8 +4,10 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #define ARENA_BLOCK_BYTES 4096
+#define ARENA_BLOCK_BYTES_MAX (64u << 10) /* blocks grow with the arena, so that a large one needs few allocations */
 
 struct arena_block {
     struct arena_block *next;
@@ -27,7 +29,7 @@ void *arena_alloc(struct arena *arena, size_t bytes)
     }
     struct arena_block *block = arena->blocks;
     if (block == NULL || rounded > block->capacity - block->used) {
-        size_t capacity = rounded > ARENA_BLOCK_BYTES ? rounded : ARENA_BLOCK_BYTES;
+        size_t capacity = MAX(rounded, MIN(MAX(arena->used_bytes / 2, ARENA_BLOCK_BYTES), ARENA_BLOCK_BYTES_MAX));
         block = mem_alloc(sizeof(*block) + capacity);
         *block = (struct arena_block){ arena->blocks, capacity, 0 };
         arena->blocks = block;

@@ -15,11 +15,6 @@
 
 /* ---- the channel ---- */
 
-static void on_propose(struct task *task)
-{
-    voter_on_propose(container_of(task, struct rpc_call, task));
-}
-
 static bool lease_holds(struct voter *voter)
 {
     uint64_t until_ns = atomic_load(&voter->lead.lease_until_ns);
@@ -225,7 +220,7 @@ static void on_call(struct rpc_channel *channel, struct rpc_call *call)
             rpc_call_finish(call, rc);
             return;
         }
-        to_executor(voter, call, on_propose);
+        voter_inbox_put(voter, call);
         return;
     }
     case RPC_META_QUERY:

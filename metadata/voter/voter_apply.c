@@ -69,17 +69,13 @@ static enum errc entry_apply(struct voter *voter, uint64_t index, const struct v
     return rc;
 }
 
-static void entry_answer(uint8_t type, struct rpc_call *call, const struct enc *results, size_t at, const size_t *ends)
+static void entry_answer(uint8_t type, struct rpc_call *calls, const struct enc *results, size_t at, const size_t *ends)
 {
-    for (unsigned i = 0; call != NULL; i++) {
-        struct rpc_call *next = call->next;
-        if (type == RAFT_CORE_COMMAND) {
-            enc_raw(&call->reply, results->data + at, ends[i] - at);
-            at = ends[i];
-        }
-        rpc_call_finish(call, ERRC_OK);
-        call = next;
+    for (struct rpc_call *call = calls; type == RAFT_CORE_COMMAND && call != NULL; call = call->next) {
+        enc_raw(&call->reply, results->data + at, *ends - at);
+        at = *ends++;
     }
+    rpc_calls_succeed(calls);
 }
 
 void voter_entry_applied(struct voter *voter, uint64_t index, const struct enc *results, size_t offset, const size_t *ends)

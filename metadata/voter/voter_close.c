@@ -62,6 +62,7 @@ static void close_finish(struct task *task)
     }
     ASSERT(voter->peers != NULL || voter->life.dead || voter->log.last_type != RAFT_CORE_COMMAND); /* it is sealed */
     timer_stop(voter->executor, &voter->log.seal_timer);
+    timer_stop(voter->executor, &voter->log.gather_timer);
     timer_stop(voter->executor, &voter->life.timer);
     timer_stop(voter->executor, &voter->join.rest_timer);
     timer_stop(voter->executor, &voter->checkpoints.timer);
@@ -83,6 +84,7 @@ static void on_close(struct task *task)
 {
     struct voter *voter = container_of(task, struct voter, closing.task);
     ASSERT(!voter->closing.begun);
+    voter_inbox_take(voter); /* what came before the close is still accepted */
     voter->closing.begun = true;
     if (voter->peers != NULL) {
         voter_fetch_cancel(voter);

@@ -225,7 +225,7 @@ bool voter_yield(struct voter *voter)
         return false;
     }
     voter->lead.yield_by_ns = env_now_ns(voter->env) + HAND_OVER_MS * (uint64_t)NS_PER_MS;
-    voter_core_take(voter, &update, NULL, slice_of(NULL, 0));
+    voter_core_take(voter, &update, NULL, NULL);
     voter_queue_refuse(voter);
     return true;
 }

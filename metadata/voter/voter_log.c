@@ -19,6 +19,8 @@
 #define UNCOMMITTED_MAX 32 /* entries that other voters have not confirmed; libraft has no more on their way */
 #define UNAPPLIED_MAX   64
 #define SEAL_IDLE_MS    200
+#define GATHER_MS             4
+#define GATHER_AFTER_COMMANDS 4 /* in the log and not applied: fewer show that there is little to gather */
 
 /* ---- writing ---- */
 
@@ -137,6 +139,11 @@ static void mirror_written(struct task *task)
 
 /* ---- entries ---- */
 
+static void on_gather_timer(struct task *task)
+{
+    voter_advance(container_of(task, struct voter, log.gather_timer.task));
+}
+
 /* With commands from the queue, or without. */
 static void entry_make(struct voter *voter, bool commands)
 {
@@ -158,6 +165,10 @@ static void entry_make(struct voter *voter, bool commands)
         return;
     }
     window_calls_put(&voter->window, index, calls, count);
+    if (commands && voter->peers != NULL) {
+        voter->log.gather_timer.task.run = on_gather_timer;
+        timer_start(voter->executor, &voter->log.gather_timer, GATHER_MS);
+    }
 }
 
 /* A log is damaged somewhere: this entry begins a new segment everywhere, and the checkpoint after it cuts what was
@@ -266,7 +277,7 @@ static void entries_cut(struct voter *voter, uint64_t index)
     }
 }
 
-void voter_log_take(struct voter *voter, const struct raft_core_update *update, const struct core_message *received, struct slice own)
+void voter_log_take(struct voter *voter, const struct raft_core_update *update, const struct core_message *received, struct enc *own)
 {
     if (update->append_index < voter->window.next) {
         entries_cut(voter, update->append_index);
@@ -277,7 +288,8 @@ void voter_log_take(struct voter *voter, const struct raft_core_update *update, 
         if (from != NULL) {
             window_push(&voter->window, from->term, from->type, from->data);
         } else {
-            window_push(&voter->window, update->append_term, update->append_type, own);
+            struct enc none = ENC_INIT; /* for an entry that Raft has made itself */
+            window_adopt(&voter->window, update->append_term, update->append_type, own != NULL ? own : &none);
         }
     }
 }
@@ -324,9 +336,30 @@ void voter_probe(struct voter *voter)
     atomic_store(&voter->log.probe_wanted, true);
 }
 
+static bool log_is_crowded(const struct voter *voter)
+{
+    unsigned count = 0;
+    for (uint64_t index = voter->applied.index + 1; index < voter->window.next && count < GATHER_AFTER_COMMANDS; index++) {
+        count += window_at(&voter->window, index)->call_count;
+    }
+    return count >= GATHER_AFTER_COMMANDS;
+}
+
+/*
+ * An entry costs each voter a sync and several messages, however few commands it has. So under load, commands wait until the entries
+ * before them are applied, unless they are a full run already. Between distant voters, the timer keeps several entries on their way.
+ */
+static bool commands_gather(const struct voter *voter)
+{
+    return voter->log.gather_timer.armed && !voter_queue_has_run(&voter->queue) && log_is_crowded(voter);
+}
+
 /* Entries of this voter's own. */
 static void entries_make(struct voter *voter)
 {
+    if (commands_gather(voter)) {
+        return;
+    }
     bool may = voter->lead.leading && !voter->lead.yields && voter_log_is_written(voter) &&
                voter->window.next - 1 - voter->raft.commit_index < UNCOMMITTED_MAX && !pipeline_lags(voter);
     if (may) {
@@ -368,18 +401,30 @@ static void write_begin(struct voter *voter)
     }
 }
 
+/* Whether a new command could only wait now, for an event that makes the voter advance. */
+static bool commands_wait(const struct voter *voter)
+{
+    const bool accepts = voter->lead.leading && !voter->lead.yields && !voter->life.dead && !voter->closing.begun;
+    return accepts && (voter->log.phase == PHASE_WRITING || commands_gather(voter));
+}
+
 void voter_advance(struct voter *voter)
 {
+    voter_inbox_take(voter);
     voter_pipeline_advance(voter); /* first: an install, a move of the store or the next entry may be waiting for it */
     if (voter->fetch.install_wanted != 0 && voter_idle(voter) && !voter->closing.begun) {
         voter_install(voter);
     }
     voter_space_relieve(voter);
     voter_read_commit(voter);
+    const bool was_gathering = commands_gather(voter);
     if (voter->log.phase == PHASE_IDLE && !voter->life.dead) {
         write_begin(voter);
     }
     voter_apply(voter);
+    if (was_gathering && voter->log.phase == PHASE_IDLE && !voter->life.dead) {
+        write_begin(voter); /* the entries that it waited for may be applied now */
+    }
     voter_read_answer(voter);
     if (voter->log.phase == PHASE_IDLE && !voter->life.dead && voter->dirs.fence_wanted) {
         fence_begin(voter); /* applying made a mirror leave, or changed the members */
@@ -395,5 +440,6 @@ void voter_advance(struct voter *voter)
     voter_check(voter);
     voter_status_publish(voter);
     voter_hand_over_look(voter);
+    voter_inbox_watch(voter, commands_wait(voter));
     voter_close_look(voter);
 }

@@ -110,6 +110,7 @@ struct voter_log {
     bool seal_now;
     atomic_bool probe_wanted; /* set by any thread */
     struct timer seal_timer;
+    struct timer gather_timer; /* runs from each entry of commands: see commands_gather() */
 };
 
 /* What the live state has. Written by voter_apply.c. */
@@ -236,7 +237,17 @@ struct voter_space {
 /* Commands that wait for an entry. Written by voter_queue.c. */
 struct voter_queue {
     struct rpc_call *first, *last;
+    unsigned count;
     uint64_t bytes;
+};
+
+/* Commands on their way to the queue. Any thread, under the lock. Written by voter_inbox.c. */
+struct voter_inbox {
+    struct spin_lock lock;
+    struct voter_queue commands;
+    bool is_watched; /* the voter will soon advance anyway */
+    bool is_posted;
+    struct task task;
 };
 
 /* The log on disk, as read for each of raft.others. Written by voter_catchup.c. */

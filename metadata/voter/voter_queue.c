@@ -7,6 +7,8 @@
 #include "metadata/voter/voter_state.h"
 
 #define ENTRY_COMMANDS_MAX 4096
+#define RUN_COMMANDS       128
+#define RUN_BYTES          (256u << 10)
 
 /* What is above the cluster's level some voter could not apply, and some process not read. */
 static enum errc level_check(const struct voter *voter, struct slice command, struct error *e)
@@ -61,6 +63,11 @@ void voter_on_propose(struct rpc_call *call)
         rpc_call_finish(call, error_set(&call->error, ERRC_LIMIT, "a command of %zu bytes", call->head.len));
         return;
     }
+    voter_queue_append(queue, call);
+}
+
+void voter_queue_append(struct voter_queue *queue, struct rpc_call *call)
+{
     call->next = NULL;
     if (queue->first != NULL) {
         queue->last->next = call;
@@ -68,10 +75,20 @@ void voter_on_propose(struct rpc_call *call)
         queue->first = call;
     }
     queue->last = call;
+    queue->count++;
     queue->bytes += call->head.len;
-    if (voter->log.phase == PHASE_IDLE) {
-        voter_advance(voter);
-    }
+}
+
+struct rpc_call *voter_queue_take_all(struct voter_queue *queue)
+{
+    struct rpc_call *calls = queue->first;
+    *queue = (struct voter_queue){ .first = NULL };
+    return calls;
+}
+
+bool voter_queue_has_run(const struct voter_queue *queue)
+{
+    return queue->count >= RUN_COMMANDS || queue->bytes >= RUN_BYTES;
 }
 
 struct own_proposal {
@@ -103,6 +120,7 @@ void voter_queue_put_first(struct voter *voter, struct rpc_call *call)
     call->next = queue->first;
     queue->last = queue->first != NULL ? queue->last : call;
     queue->first = call;
+    queue->count++;
     queue->bytes += call->head.len;
 }
 
@@ -110,6 +128,7 @@ static struct rpc_call *pop(struct voter_queue *queue)
 {
     struct rpc_call *call = queue->first;
     queue->first = call->next;
+    queue->count--;
     queue->bytes -= call->head.len;
     call->next = NULL;
     return call;
@@ -153,7 +172,5 @@ void voter_queue_refuse(struct voter *voter)
 
 void voter_queue_fail(struct voter *voter, const char *text)
 {
-    struct rpc_call *calls = voter->queue.first;
-    voter->queue = (struct voter_queue){ .first = NULL };
-    voter_calls_fail(calls, ERRC_UNAVAILABLE, text);
+    voter_calls_fail(voter_queue_take_all(&voter->queue), ERRC_UNAVAILABLE, text);
 }

@@ -278,8 +278,7 @@ static void timer_follow(struct voter *voter, uint64_t timeout_ms)
     timer_start(voter->executor, &voter->raft.timer, timeout_ms > now ? timeout_ms - now : 1);
 }
 
-void voter_core_take(struct voter *voter, const struct raft_core_update *update, const struct core_message *received,
-                     struct slice own)
+void voter_core_take(struct voter *voter, const struct raft_core_update *update, const struct core_message *received, struct enc *own)
 {
     struct voter_raft *raft = &voter->raft;
     raft->hard_term = update->term;
@@ -308,7 +307,7 @@ void voter_core_take(struct voter *voter, const struct raft_core_update *update,
     voter_messages_flush(voter);
 }
 
-enum errc voter_submit(struct voter *voter, uint8_t type, const struct enc *data, struct error *e)
+enum errc voter_submit(struct voter *voter, uint8_t type, struct enc *data, struct error *e)
 {
     struct raft_core_update update;
     uint64_t index = voter->window.next;
@@ -317,7 +316,7 @@ enum errc voter_submit(struct voter *voter, uint8_t type, const struct enc *data
         return rc;
     }
     ASSERT(update.append_index == index && update.append_count == 1);
-    voter_core_take(voter, &update, NULL, enc_slice(data));
+    voter_core_take(voter, &update, NULL, data);
     return ERRC_OK;
 }
 
@@ -328,7 +327,7 @@ void voter_entries_durable(struct voter *voter, uint64_t index)
     if (raft_core_persisted(voter->raft.core, now_ms(voter), index, &update, &e) != ERRC_OK) {
         voter_die(voter, e.text);
     } else {
-        voter_core_take(voter, &update, NULL, slice_of(NULL, 0));
+        voter_core_take(voter, &update, NULL, NULL);
     }
 }
 
@@ -344,7 +343,7 @@ void voter_change_applied(struct voter *voter, uint64_t index)
         return;
     }
     voter_fence_ask(voter);
-    voter_core_take(voter, &update, NULL, slice_of(NULL, 0));
+    voter_core_take(voter, &update, NULL, NULL);
 }
 
 /* A change that the state had before this start: raft reads it from the log and does not know that it was applied. */
@@ -397,7 +396,7 @@ static void on_raft_timer(struct task *task)
         voter_die(voter, e.text);
     } else {
         update.message_count = silent ? 0 : update.message_count;
-        voter_core_take(voter, &update, NULL, slice_of(NULL, 0));
+        voter_core_take(voter, &update, NULL, NULL);
     }
     voter_advance(voter);
 }
@@ -411,7 +410,7 @@ void voter_raft_begin(struct voter *voter)
     }
     voter_compare_begin(voter);
     voter_lease_update(voter);
-    voter_core_take(voter, &voter->raft.first_update, NULL, slice_of(NULL, 0));
+    voter_core_take(voter, &voter->raft.first_update, NULL, NULL);
 }
 
 void voter_raft_end(struct voter *voter)
@@ -505,7 +504,7 @@ static enum errc receive(struct voter *voter, const struct core_message *message
         if (rc != ERRC_OK) {
             return rc;
         }
-        voter_core_take(voter, &update, &part, slice_of(NULL, 0));
+        voter_core_take(voter, &update, &part, NULL);
         from += part.entry_count;
     } while (from < message->entry_count);
     return ERRC_OK;

@@ -37,6 +37,7 @@ struct voter {
 
     struct voter_promotion promotions[RAFT_MEMBERS_MAX]; /* in the order of raft.others */
     struct voter_progress progress[RAFT_MEMBERS_MAX];    /* likewise */
+    struct voter_inbox inbox;
     struct voter_queue queue;
     struct voter_space space;
     struct voter_raft raft;
@@ -74,7 +75,7 @@ void voter_log_pause(struct voter *voter); /* IDLE: nothing is written until it 
 void voter_log_go_on(struct voter *voter);
 void voter_log_roll(struct voter *voter);  /* the next entry begins a segment, and a checkpoint follows */
 /* What raft took: entries `received`, or `own` that was submitted. They may replace others that were not committed. */
-void voter_log_take(struct voter *voter, const struct raft_core_update *update, const struct core_message *received, struct slice own);
+void voter_log_take(struct voter *voter, const struct raft_core_update *update, const struct core_message *received, struct enc *own);
 
 /* voter_dirs.c */
 void voter_dirs_open(struct voter *voter, const struct voter_config *config);
@@ -136,7 +137,14 @@ void voter_catchup_rest(struct voter *voter); /* closes the files that were not 
 void voter_catchup_close(struct voter *voter);
 
 /* voter_queue.c */
-void voter_on_propose(struct rpc_call *call); /* META_PROPOSE, on the voter's executor */
+void voter_inbox_put(struct voter *voter, struct rpc_call *call); /* META_PROPOSE, on any thread */
+void voter_inbox_take(struct voter *voter);
+/* While it is watched, a command does not wake the executor, because an event that makes the voter advance is certain to come. */
+void voter_inbox_watch(struct voter *voter, bool is_watched);
+void voter_on_propose(struct rpc_call *call); /* from the inbox: queues the command, or refuses it */
+void voter_queue_append(struct voter_queue *queue, struct rpc_call *call);
+struct rpc_call *voter_queue_take_all(struct voter_queue *queue); /* linked by `next` */
+bool voter_queue_has_run(const struct voter_queue *queue);        /* so many commands that waiting for more would gain nothing */
 /* Commands from the queue, as one entry's data; its calls in *ret_calls. */
 unsigned voter_queue_gather(struct voter *voter, struct enc *data, struct rpc_call **ret_calls);
 /* A META_PROPOSE of the voter's own, which frees itself. Nobody learns its outcome. */
@@ -170,10 +178,9 @@ void voter_raft_begin(struct voter *voter);     /* the core is open: its time ru
 void voter_raft_end(struct voter *voter);       /* its time stops */
 /* What raft decided: entries into the window, messages, who leads. `received`: the APPEND that it was about, or NULL;
  * `own`: data of an entry that was submitted. */
-void voter_core_take(struct voter *voter, const struct raft_core_update *update, const struct core_message *received,
-                     struct slice own);
+void voter_core_take(struct voter *voter, const struct raft_core_update *update, const struct core_message *received, struct enc *own);
 /* The entry is at the window's end, and not durable yet. */
-MUST_CHECK enum errc voter_submit(struct voter *voter, uint8_t type, const struct enc *data, struct error *e);
+MUST_CHECK enum errc voter_submit(struct voter *voter, uint8_t type, struct enc *data, struct error *e); /* may empty `data` */
 void voter_entries_durable(struct voter *voter, uint64_t index); /* raft counts them */
 void voter_change_applied(struct voter *voter, uint64_t index);  /* a change of the members */
 void voter_change_settle(struct voter *voter);

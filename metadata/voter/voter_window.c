@@ -41,13 +41,20 @@ static void grow(struct voter_window *window)
 
 void window_push(struct voter_window *window, uint64_t term, uint8_t type, struct slice data)
 {
+    struct enc copy = ENC_INIT;
+    enc_raw(&copy, data.data, data.len);
+    window_adopt(window, term, type, &copy);
+}
+
+void window_adopt(struct voter_window *window, uint64_t term, uint8_t type, struct enc *data)
+{
     if (window->next - window->first == window->capacity) {
         grow(window);
     }
     struct voter_entry *entry = &window->entries[window->next++ % window->capacity];
-    *entry = (struct voter_entry){ .term = term, .type = type };
-    enc_raw(&entry->data, data.data, data.len);
-    window->bytes += data.len;
+    *entry = (struct voter_entry){ .term = term, .type = type, .data = *data };
+    window->bytes += data->len;
+    *data = (struct enc)ENC_INIT;
 }
 
 void window_chain_set(struct voter_window *window, uint64_t index, uint32_t chain)

@@ -41,6 +41,8 @@ void window_init(struct voter_window *window, uint64_t next, uint64_t base_term,
 void window_done(struct voter_window *window); /* no entry has calls */
 /* A new last entry with a copy of the data. */
 void window_push(struct voter_window *window, uint64_t term, uint8_t type, struct slice data);
+/* The same without a copy: takes the bytes, and leaves `data` empty. */
+void window_adopt(struct voter_window *window, uint64_t term, uint8_t type, struct enc *data);
 /* NULL: it is not here. Valid until the next call of push. */
 const struct voter_entry *window_at(const struct voter_window *window, uint64_t index);
 void window_chain_set(struct voter_window *window, uint64_t index, uint32_t chain); /* it has been encoded */
