@@ -52,6 +52,7 @@ struct log_op {
     struct log_op *next;
     struct node_disk *disk;
     enum log_kind kind;
+    bool met_sync;                     /* it came while a frame was being synced */
     bool (*begin)(struct log_op *op);  /* before anything of it is looked at; false: it is wanted no more. May be NULL */
     void (*done)(struct log_op *op, enum errc rc, struct error *e);
     void (*note)(struct log_op *op, struct kv_batch *batch);  /* NOTE; NULL: only waits for its turn */
@@ -124,7 +125,10 @@ struct log_part {                      /* of a frame: staged bytes (data NULL) o
 struct log_state {                     /* log executor */
     struct log_op *head, *tail;        /* waiting, in order of arrival */
     struct task flush;
-    bool flush_posted;
+    bool flush_posted; /* or gather_timer runs */
+    struct timer gather_timer;
+    atomic_bool is_syncing; /* any thread reads it */
+    bool had_slow_sync;     /* the last frame was short, and took long all the same */
     struct segment *active;
     bool leftover;                     /* behind the last frame may lie one that was refused for want of space */
     unsigned frames_until_zeros;       /* short frames to go, since the last long one, before zeros are written ahead again */

@@ -24,6 +24,9 @@
 #define DIRECT_BYTES (1u << 20)       /* of a large frame, written at once */
 #define HARD_DISK_ZERO_AHEAD_BYTES     (4u << 20)
 #define HARD_DISK_ZERO_AHEAD_FRAME_MAX (1536u << 10)      /* a hard disk writes so much in the time of a journal commit */
+#define SLOW_SYNC_NS                   UINT64_C(500000)   /* from here on, a flush costs more than the wait that saves it */
+#define GATHER_MS                      1
+#define GATHER_FRAME_BYTES             (1u << 20)         /* a longer frame is slow because of its bytes */
 #define NAME_SLOTS 4096               /* at least twice the names of a frame */
 #define NAMES_PER_FRAME_MAX 2000
 
@@ -770,7 +773,11 @@ static enum errc frame_append(struct node_disk *disk, struct frame *frame, struc
     const uint64_t zero_bytes = disk->pins_extents ? 0 : frame_zero_ahead(disk, bytes);
     parts_add_zeros(log, zero_bytes);
     frame_fix(disk, frame);
+    const uint64_t began_ns = env_now_ns(disk->env);
+    atomic_store(&log->is_syncing, true);
     rc = log_sync(disk, log->active, log->iov, log->part_count, bytes, zero_bytes, e);
+    atomic_store(&log->is_syncing, false);
+    log->had_slow_sync = bytes < GATHER_FRAME_BYTES && env_now_ns(disk->env) - began_ns >= SLOW_SYNC_NS;
     log->position.seq++; /* also of a frame that failed: its remains must not pass for the next one */
     if (rc != ERRC_OK) {
         return rc;
@@ -944,20 +951,42 @@ static void log_flush(struct task *task)
     }
 }
 
+static void on_gathered(struct task *task)
+{
+    log_flush(&container_of(task, struct log_state, gather_timer.task)->flush);
+}
+
+/*
+ * Uploads that overlap would otherwise split into groups that take turns, each with a flush of its own. A lone upload never meets a sync.
+ * A hard disk's sync is long enough to gather them all.
+ */
+static bool log_gathers(const struct node_disk *disk, const struct log_op *op)
+{
+    const bool is_upload = op->kind == LOG_PUT || op->kind == LOG_COMMIT;
+    return is_upload && op->met_sync && disk->log.had_slow_sync && !disk->options.is_hard_disk;
+}
+
 static void log_arrive(struct task *task)
 {
     struct log_op *op = container_of(task, struct log_op, task);
     struct node_disk *disk = op->disk;
+    const bool gathers = log_gathers(disk, op);
     while (op != NULL) {
         struct log_op *next = op->next;
         op->disk = disk;
         waiting_push(&disk->log, op);
         op = next;
     }
-    if (!disk->log.flush_posted) {
-        disk->log.flush_posted = true;
-        disk->log.flush.run = log_flush;
-        atomic_fetch_add(&disk->pending, 1);
+    if (disk->log.flush_posted) {
+        return;
+    }
+    disk->log.flush_posted = true;
+    disk->log.flush.run = log_flush;
+    atomic_fetch_add(&disk->pending, 1);
+    if (gathers) {
+        disk->log.gather_timer.task.run = on_gathered;
+        timer_start(disk->log_executor, &disk->log.gather_timer, GATHER_MS);
+    } else {
         executor_post(disk->log_executor, &disk->log.flush);
     }
 }
@@ -965,6 +994,7 @@ static void log_arrive(struct task *task)
 void log_submit(struct node_disk *disk, struct log_op *op)
 {
     op->disk = disk;
+    op->met_sync = atomic_load(&disk->log.is_syncing);
     op->task.run = log_arrive;
     executor_post(disk->log_executor, &op->task);
 }
