@@ -114,11 +114,14 @@ static void threads_turn(struct executor_threads *self)
     struct task *batch = threads_take(self);
     const bool is_counted = batch != NULL && self->threads_max > 1;
     (void)pthread_mutex_unlock(&self->lock);
+    const uint64_t began_ns = env_now_ns(self->executor.env);
     run_batch(batch);
     if (timer_heap_first(&self->timers) != NULL) {
         timer_heap_run_due(&self->timers, env_now_ns(self->executor.env));
     }
+    const uint64_t took_ns = env_now_ns(self->executor.env) - began_ns;
     (void)pthread_mutex_lock(&self->lock);
+    self->busy_ns += took_ns;
     if (is_counted) {
         self->task_count--;
     }
@@ -251,4 +254,16 @@ struct executor *executor_threads_create(struct env *env, const char *name, unsi
     (void)pthread_cond_init(&self->thread_left, NULL);
     thread_supply_add(self);
     return &self->executor;
+}
+
+uint64_t executor_threads_busy_ns(struct executor *executor)
+{
+    if (executor == NULL || executor->vt != &threads_vt) {
+        return 0;
+    }
+    struct executor_threads *self = threads_of(executor);
+    (void)pthread_mutex_lock(&self->lock);
+    const uint64_t busy_ns = self->busy_ns;
+    (void)pthread_mutex_unlock(&self->lock);
+    return busy_ns;
 }

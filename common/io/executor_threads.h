@@ -12,5 +12,7 @@
 
 /* Gives; executor_destroy() runs what is queued and joins the threads; not from one of its own. */
 struct executor *executor_threads_create(struct env *env, const char *name, unsigned threads);
+/* The time that its threads have spent in tasks and timers, waits included. 0 for an executor of another kind. Any thread. */
+uint64_t executor_threads_busy_ns(struct executor *executor);
 
 #endif

@@ -29,6 +29,7 @@ struct executor_threads {
     unsigned task_count;   /* pools only: queued or running */
     unsigned peak_count;   /* the most threads that it could have used at once in this period */
     unsigned kept_count;   /* the same in the period before; at least 1 */
+    uint64_t busy_ns;
     bool has_ended_thread;
     pthread_t ended_thread; /* joined by the next one that ends, or with the executor's end */
 };

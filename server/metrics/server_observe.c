@@ -5,6 +5,7 @@
 #include "common/base/build_id.h"
 #include "common/base/mem.h"
 #include "common/http/http_tls.h"
+#include "common/io/executor_threads.h"
 #include "features/identity/store/users_directory.h"
 #include "features/kms/kms.h"
 #include "features/replication/site/site_watch.h"
@@ -206,6 +207,8 @@ static void metadata_write(struct server *server, struct enc *text)
            status.retained_bytes);
     single(text, "cairn_raft_retention_limit_bytes", "gauge", "Retained bytes above which the slowest reader is dropped.",
            status.retention_bytes);
+    family(text, "cairn_metadata_busy_seconds_total", "counter", "Time in which the one thread that decides commands was busy.");
+    enc_format(text, "cairn_metadata_busy_seconds_total %.3f\n", (double)executor_threads_busy_ns(server->meta_executor) / 1e9);
     single(text, "cairn_metadata_follower_reads_total", "counter", "Queries that this voter has answered for the leader.",
            status.follower_reads);
     single(text, "cairn_metadata_read_indexes_total", "counter", "Round trips to the leader for follower reads.", status.read_indexes);

@@ -11,6 +11,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#define LEADER_NOTICE_PERCENT 70
+#define OBJECTS_SUPPORTED     10000000000LL /* docs/guides/plan.md */
 #define CA_NOTICE_DAYS 365
 #define ALIKE_MAX      12 /* pieces of advice of one kind; one more counts the rest */
 #define SHELL_SAFE     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-"
@@ -268,6 +270,25 @@ static void limits_advise(const struct advice *advice)
     }
 }
 
+/* A multipart object has an extent for each part, and a small object has none of its own. */
+static void leader_advise(const struct advice *advice)
+{
+    const long long busy_percent = number_of(advice->status, "leader_busy_percent");
+    const long long item_count = MAX(number_of(advice->status, "versions"), number_of(advice->status, "extents"));
+    if (busy_percent >= LEADER_NOTICE_PERCENT) {
+        advise(advice->notices, "leader_busy", "cairn top",
+               "The metadata leader was busy for %lld%% of the last minute, and writes cannot get faster once it reaches 100%%. Give the "
+               "voters faster processors or more memory, or move some buckets to a second cluster.",
+               busy_percent);
+    }
+    if (item_count >= OBJECTS_SUPPORTED / 100 * LEADER_NOTICE_PERCENT) {
+        advise(advice->notices, "object_limit", "cairn space",
+               "The store has %lld%% of the %lld billion objects and parts that one cluster supports. Expire old versions, or plan a "
+               "second cluster.",
+               item_count / (OBJECTS_SUPPORTED / 100), OBJECTS_SUPPORTED / 1000000000);
+    }
+}
+
 static void unknown_process_advise(const struct advice *advice, const json_t *process)
 {
     const char *address = text_of(process, "address");
@@ -417,6 +438,7 @@ void status_advice_add(json_t *status)
     status_advice_tolerance(&advice);
     slow_disks_advise(&advice);
     limits_advise(&advice);
+    leader_advise(&advice);
     status_advice_backup(&advice);
     status_advice_site(&advice);
     recovery_advise(&advice);

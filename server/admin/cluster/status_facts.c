@@ -17,6 +17,7 @@
 #include "server/cluster/https_expiry.h"
 #include "server/cluster/links/failing_links.h"
 #include "server/cluster/medium_room.h"
+#include "server/cluster/roles/server_background.h"
 #include "server/cluster/stripe_strength.h"
 #include "server/cluster/upkeep_setting.h"
 #include "server/config/minio_restrictions.h"
@@ -221,6 +222,14 @@ static json_t *unknown_processes_json(struct server *server, const struct meta_c
     return search.found;
 }
 
+static unsigned leader_busy_percent(struct server *server)
+{
+    struct server_poll_view view;
+    background_view(atomic_load(&server->background), &view);
+    server_poll_view_free(&view);
+    return (unsigned)(view.meta_load.share * 100);
+}
+
 static unsigned overdue_scrub_count(const struct disk_reports *heard)
 {
     unsigned count = 0;
@@ -300,6 +309,7 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     codes_add(server, map, status);
     (void)failing_links_find(server, map, status);
     (void)json_object_set_new(status, "disks_slow", slow_disks_json(map, heard));
+    json_number_set(status, "leader_busy_percent", leader_busy_percent(server));
     json_number_set(status, "scrubs_overdue", overdue_scrub_count(heard));
     (void)json_object_set_new(status, "recovery_file_exported", json_boolean(admin_recovery_is_exported(server)));
     (void)json_object_set_new(status, "restriction_ignored", ignored_restriction_json());

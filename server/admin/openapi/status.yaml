@@ -52,6 +52,7 @@ types:
     metadata_index: integer -- The position in the metadata's log.
     gc_items: integer -- The length of the garbage collection queue.
     placement_groups: integer -- Nothing can be written while it is 0.
+    leader_busy_percent: integer -- How much of about the last minute the leader's thread for metadata commands was busy.
     scrubs_overdue: integer -- Disks that have not completed a scrub within `--scrub-every`.
     disks_in_doubt: integer -- Disks that fsck is checking, because they returned with outdated contents or have a damaged log.
     lifecycle_day_waits_seconds: integer -- The size of an unconfirmed clock jump, or 0. Meanwhile, rules stay at the previous date.

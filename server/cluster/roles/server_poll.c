@@ -6,6 +6,7 @@
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/base/poll_delay.h"
+#include "common/io/executor_threads.h"
 #include "common/messages/slow_disk.h"
 #include "common/rpc/rpc_schema.h"
 #include "features/service/default_scheme.h"
@@ -226,6 +227,10 @@ static void poll_ask(struct task *task)
 {
     struct server_poll *poll = container_of(task, struct server_poll, timer.task);
     poll->asking = true;
+    const uint64_t busy_ns = executor_threads_busy_ns(poll->server->meta_executor);
+    (void)pthread_mutex_lock(&poll->lock);
+    load_average_add(&poll->view.meta_load, env_now_ns(poll->executor->env), busy_ns);
+    (void)pthread_mutex_unlock(&poll->lock);
     if (poll->server->node == NULL) {
         poll_heard(poll);
         meta_ask(poll);

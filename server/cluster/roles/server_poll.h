@@ -8,6 +8,7 @@
 #define SERVER_CLUSTER_ROLES_SERVER_POLL_H
 
 #include "common/base/id_table.h"
+#include "common/base/load_average.h"
 #include "common/base/storage_class.h"
 #include "common/messages/metadata_messages.h"
 #include "common/messages/node_messages.h"
@@ -21,6 +22,7 @@ struct server_poll_view {
     bool has_meta;             /* false: metadata has not answered yet */
     struct meta_status meta;
     struct storage_classes classes;
+    struct load_average meta_load; /* of this process's thread `meta` */
     struct id_table disks; /* of struct node_disk_status_entry */
 };
 
