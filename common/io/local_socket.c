@@ -140,6 +140,20 @@ union one_descriptor {
     char bytes[CMSG_SPACE(sizeof(int))];
 };
 
+/* Containers often share a user id but not their keys. A peer in another PID namespace has the id 0, which /proc does not list. */
+static bool peer_sees_our_files(int fd)
+{
+    struct ucred peer;
+    socklen_t len = sizeof(peer);
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0 || peer.uid != geteuid()) {
+        return false;
+    }
+    char path[64];
+    (void)snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)peer.pid);
+    struct stat theirs, ours;
+    return stat(path, &theirs) == 0 && stat("/proc/thread-self/ns/mnt", &ours) == 0 && theirs.st_ino == ours.st_ino;
+}
+
 /* A Unix socket takes so few bytes all at once, or not at all. */
 bool local_socket_send_descriptor(int fd, int descriptor, const void *bytes, size_t len)
 {
@@ -150,7 +164,7 @@ bool local_socket_send_descriptor(int fd, int descriptor, const void *bytes, siz
     control.header.cmsg_level = SOL_SOCKET;
     control.header.cmsg_type = SCM_RIGHTS;
     memcpy(control.bytes + CMSG_LEN(0), &descriptor, sizeof(int));
-    return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+    return peer_sees_our_files(fd) && sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
 }
 
 /* The control buffer is cut to one descriptor, so the kernel installs no more. */

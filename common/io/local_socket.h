@@ -22,7 +22,7 @@ int local_socket_connect(const struct sockaddr *port);
 /* Prepares an accepted socket. False: the peer is another user's. */
 bool local_socket_adopt(int fd, int *ret_pid);
 
-/* Sends a few bytes, and a copy of the descriptor with them. False: nothing was sent. */
+/* Sends a few bytes and a copy of the descriptor, but only to a peer that could read our files anyway. False: nothing was sent. */
 bool local_socket_send_descriptor(int fd, int descriptor, const void *bytes, size_t len);
 /* A copy of the descriptor that comes with the next byte, or -1. The byte stays. False: no byte has come yet. */
 bool local_socket_peek_descriptor(int fd, int *ret_descriptor);
