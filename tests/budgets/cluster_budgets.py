@@ -1,11 +1,12 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
-"""What a large PUT and GET cost all processes of a cluster together, in copies, checksums and calls to the system.
+"""What PUTs and GETs cost all processes of a cluster together, in copies, checksums, system calls and bytes through sockets.
 
     pytest --suite=cluster_budgets
 
 How many reads a socket takes is the scheduler's choice, so these are bounds of the design, not measured figures with a margin.
 """
 import os
+import re
 import shutil
 import sys
 import tempfile
@@ -17,6 +18,7 @@ from tests.harness.counter import Counter, Skip, equal, true
 from tests.harness.page_cache import need_reads_from_memory
 from tests.harness.roles_store import Roles
 from tests.harness.s3http import S3
+from tests.harness.waiting import until
 
 PROGRAM = os.path.join(os.path.dirname(LIBRARY), "cairn_counted")
 MIB = 32
@@ -28,6 +30,10 @@ LOCAL_RESTS = 1 / 16  # on a Unix socket: the first 8 KiB of each payload, and i
 CALLS_A_MIB = 32  # of the gateway's loops to the nodes, for each on the wire; one for each record would be 64
 RANGE_BYTES = 4 << 20
 CHECKS_MAX = 1.5  # of each byte of a GET, with room for hedged reads; a check at the node too would make it 2
+SHARED_WIRE = 1 / 32  # bytes through the gateway's sockets to local nodes, for each of the object: only messages
+SMALL_BYTES, SMALL_COUNT = 4096, 400
+PACKED_WIRE_BYTES = 7 << 10  # between the gateway and all other processes, for a GET of one such object
+KERNEL = tuple(map(int, re.findall(r"\d+", os.uname().release)[:2]))
 
 
 def read_ranges(s3: S3) -> None:
@@ -56,14 +62,41 @@ def copies(memory, cluster, s3, verb, rests):
     true(min(found) <= INTO_CELLS[verb] + rests * WIRE[verb], f"each byte is copied {min(found):.2f} times")
 
 
-def calls(meter, cluster, s3, verb):
+def trace(meter, cluster, send, times):
     if not shutil.which(meter.needs):
         raise Skip(f"{meter.needs} is not installed")
-    gateway = next(process["pid"] for process in cluster.shown["processes"] if process["role"] == "gateway")
+    return meter.each(cluster.gateway_pids()[0], send, times)
+
+
+def calls(meter, cluster, s3, verb):
     found = min(sum(count for (_, who), count in counts.items() if who.startswith("rpc-nodes"))
-                for counts in meter.each(gateway, sender(s3, verb), 3)) / (MIB * WIRE[verb])
+                for counts in trace(meter, cluster, sender(s3, verb), 3)) / (MIB * WIRE[verb])
     print(f"{verb}: {found:.1f} calls for each MiB")
     true(0 < found <= CALLS_A_MIB, f"{found:.1f} calls for each MiB")
+
+
+def shared(meter: Calls, cluster: Roles, s3: S3, method: str) -> None:
+    """The first call on a new connection is copied, so the best of three counts."""
+    if method == "PUT" and KERNEL < (6, 1):
+        raise Skip("uploads use shared memory from Linux 6.1")
+    found = []
+    for _ in range(3):
+        trace(meter, cluster, sender(s3, method), 1)
+        found.append(meter.socket_bytes() / len(BODY) - 1)  # less the client's own
+    print(f"{method}: {min(found):.3f} bytes through sockets for each")
+    true(0 < min(found) <= SHARED_WIRE, f"{min(found):.3f} bytes through sockets for each")
+
+
+def packed_get(meter: Calls, cluster: Roles, s3: S3) -> None:
+    bodies = {f"small/{number:04}": os.urandom(SMALL_BYTES) for number in range(SMALL_COUNT)}
+    for key, body in bodies.items():
+        equal(s3.put("budgets", key, body).status, 200, "PUT")
+    keys = list(bodies)[:SMALL_COUNT // 4]
+    until("the objects are packed", lambda: cluster.ask("explain", "budgets", keys[-1]).get("extents"))
+    trace(meter, cluster, lambda: true(all(s3.get("budgets", key).body == bodies[key] for key in keys), "GET"), 1)
+    found = meter.socket_bytes() / len(keys) - SMALL_BYTES  # less the client's body; its headers are counted
+    print(f"packed GET: {found:.0f} bytes through sockets")
+    true(SMALL_BYTES < found <= PACKED_WIRE_BYTES, f"{found:.0f} bytes through sockets")
 
 
 def checks(crc_file: Path, s3: S3) -> None:
@@ -90,6 +123,10 @@ def run_cases(counter, transport, local_sockets, rests):
                 counter.case(f"{verb} over {transport}: copies", copies, memory, cluster, s3, verb, rests)
                 counter.case(f"{verb} over {transport}: calls", calls, Calls(folder), cluster, s3, verb)
             counter.case(f"GET over {transport}: checksums", checks, crc_file, s3)
+            if local_sockets == "off":
+                counter.case(f"packed GET over {transport}: bytes", packed_get, Calls(folder), cluster, s3)
+            for method in ("PUT", "GET") if local_sockets == "on" else ():
+                counter.case(f"{method} over {transport}: shared memory", shared, Calls(folder), cluster, s3, method)
 
 
 def main():

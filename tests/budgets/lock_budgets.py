@@ -23,9 +23,11 @@ from tests.budgets.meters import Clock, each_thread
 from tests.budgets.run_budgets import LIBRARY, need_library
 from tests.harness import counter
 from tests.harness.counter import equal, true
+from tests.harness.query_api import query
 from tests.harness.roles_store import Roles
 from tests.harness.server import Server
 from tests.harness.tls_server import TlsServer
+from tests.harness.waiting import until
 
 PROGRAM = Path(LIBRARY).with_name("cairn_locks")
 LOOPS = 12
@@ -36,17 +38,20 @@ NEARLY_ALL = 21
 SIZES = {"4KiB": 4 << 10, "256KiB": 256 << 10, "8MiB": 8 << 20}  # in the metadata, in the disks' logs, in their data segments
 
 # How many process-wide locks each source file or library may take. docs/internals/many-cores.md says why these remain.
-COMMIT = {"executor_threads.c": 4, "librocksdb": 2, "machine.c": 1, "voter.c": 1, "voter_read.c": 1}
+COMMIT = {"executor_threads.c": 4, "librocksdb": 2, "machine.c": 1, "voter.c": 1, "voter_inbox.c": 1, "voter_read.c": 1}
 PUTS = {"4KiB": COMMIT, "256KiB": COMMIT | {"session.c": 1}, "8MiB": COMMIT | {"session.c": 1, "executor_threads.c": 5}}
-TO_VOTER = {"metadata_failover.c": 1, "loop.c": 1, "buffer.c": 1}  # the last two are those of the thread rpc-out
+BUSY_REQUESTS = 64  # make a gateway's loop connect to the voter by itself
 BUDGETS = {
     **{(verb, size): PUTS[size] for verb in ("PUT", "TLS-PUT") for size in SIZES},
     **{(verb, size): {} for verb in ("GET", "TLS-GET") for size in SIZES},
     ("SSE-PUT", "256KiB"): PUTS["256KiB"],
     ("SSE-GET", "256KiB"): {},
     ("ROOT-GET", "256KiB"): {},  # the others are signed by a user
-    ("GATEWAY-PUT", "4KiB"): TO_VOTER,
-    ("GATEWAY-GET", "4KiB"): TO_VOTER,
+    ("AUDITED-GET", "4KiB"): {},
+    ("AUDITED-TEMPORARY-GET", "4KiB"): {},
+    ("AUDITED-LIMITED-GET", "4KiB"): {},  # by several keys, because each limit has a lock
+    ("GATEWAY-PUT", "4KiB"): {"metadata_failover.c": 1},
+    ("GATEWAY-GET", "4KiB"): {},
 }
 
 
@@ -102,34 +107,58 @@ def process_wide(series):
     return {lock: sorted(count[lock] for count in counts)[len(counts) // 4] for lock in requests if requests[lock] >= NEARLY_ALL}
 
 
+def create_user(cli, name):
+    keys = cli("user", "create", name, "--account", "root", "--policy", "readwrite")
+    return keys["access_key"], keys["secret_key"]
+
+
 class Store:
     def __init__(self, pid, log, connect, cli):
         self.pid, self.log = pid, log
         self.connections = [connect() for _ in range(LOOPS)]  # a new connection goes to the loop that has the fewest
         self.root = self.connections[0].access, self.connections[0].secret
-        keys = cli("user", "create", "ann", "--account", "root", "--policy", "readwrite")
-        self.user = keys["access_key"], keys["secret_key"]
+        self.cli, self.user = cli, create_user(cli, "ann")
+        self.headers, self.session, self.limited_users = {}, None, []
         self.sign_as(self.user)
         for s3 in self.connections:
             equal(s3.request("GET", "/").status, 200, "ListBuckets")
         equal(self.connections[0].make_bucket("locks").status, 200, "make bucket")
 
-    def sign_as(self, keys):
-        for s3 in self.connections:
-            s3.access, s3.secret = keys
+    def add_other_signers(self):
+        """The last limit is so low that it shows when all are in force."""
+        first = self.connections[0]
+        self.session = query(first, "sts", Action="GetSessionToken")
+        *self.limited_users, starved = (create_user(self.cli, f"limited{number}") for number in range(4))
+        for keys in (*self.limited_users, starved):
+            self.cli("rate", "set", "key", keys[0], "--requests", "1" if keys is starved else "20k")
+        self.sign_as(starved)
+        until("the limits are in force", lambda: any(first.request("GET", "/").status == 503 for _ in range(5)))
+
+    def sign_as(self, *signers):
+        for number, s3 in enumerate(self.connections):
+            s3.access, s3.secret = signers[number % len(signers)]
+
+    def choose_signers(self, verb):
+        self.headers = {"x-amz-security-token": self.session.value("SessionToken")} if "TEMPORARY" in verb else {}
+        if "TEMPORARY" in verb:
+            self.sign_as((self.session.value("AccessKeyId"), self.session.value("SecretAccessKey")))
+        elif "LIMITED" in verb:
+            self.sign_as(*self.limited_users)
+        else:
+            self.sign_as(self.root if verb.startswith("ROOT-") else self.user)
 
     def series(self, verb, size, prefix):
         """What each request takes. All use one bucket, so a lock for each bucket counts as process-wide."""
         body = os.urandom(SIZES[size])
-        headers = {"x-amz-server-side-encryption": "AES256"} if prefix.startswith("SSE-") else None
+        headers = {"x-amz-server-side-encryption": "AES256"} if prefix.startswith("SSE-") else self.headers
 
         def send(number):
             s3, key = self.connections[number % LOOPS], f"{prefix}-{size}-{number}"
-            equal((s3.put("locks", key, body, headers) if verb.endswith("PUT") else s3.get("locks", key)).status, 200, verb)
+            equal((s3.put("locks", key, body, headers) if verb.endswith("PUT") else s3.get("locks", key, self.headers)).status, 200, verb)
         return [self.log.during(lambda: send(number)) for number in range(REQUESTS)]  # noqa: B023
 
     def steady_series(self, verb, size):
-        self.sign_as(self.root if verb.startswith("ROOT-") else self.user)
+        self.choose_signers(verb)
         self.series("PUT", size, verb)
         if verb.endswith("GET"):
             self.series(verb, size, verb)
@@ -155,10 +184,13 @@ class Store:
 
 
 @contextmanager
-def single_server(server_class, folder):
+def single_server(server_class, folder, is_audited=False):
     log, clock = LockLog(folder), Clock(folder, LIBRARY)
-    with server_class(disks=DISKS, args=[*OPTIONS, "--erasure", "4+2"], env=clock.environment | log.environment) as server:
+    args = [*OPTIONS, "--erasure", "4+2", *(["--audit-file", os.path.join(folder, "audit")] if is_audited else [])]
+    with server_class(disks=DISKS, args=args, env=clock.environment | log.environment) as server:
         store = Store(server.process.pid, log, server.s3, server.ask)
+        if is_audited:
+            store.add_other_signers()
         clock.stop()
         yield store
 
@@ -175,6 +207,9 @@ def gateway(folder):
         process = next(process for process in cluster.shown["processes"] if process["role"] == "gateway")
         store = Store(process["pid"], log, cluster.s3, cluster.ask)
         clock.stop()
+        for s3 in store.connections:
+            for _ in range(BUSY_REQUESTS):
+                equal(s3.get("locks", "missing").status, 404, "GET")
         yield store
         cluster.tool("kill", process["name"])  # an orderly stop needs its timers
 
@@ -183,7 +218,8 @@ def main():
     cases = counter.Counter("lock budgets")
     need_library()
     os.environ["CAIRN_BINARY"] = str(PROGRAM)
-    starts = {"": partial(single_server, Server), "TLS": partial(single_server, TlsServer), "GATEWAY": gateway}
+    starts = {"": partial(single_server, Server), "TLS": partial(single_server, TlsServer), "GATEWAY": gateway,
+              "AUDITED": partial(single_server, Server, is_audited=True)}
     rows = defaultdict(list)
     for verb, size in BUDGETS:
         if set(sys.argv[1:]) <= {verb, size}:

@@ -113,6 +113,18 @@ class Calls:
             strace.communicate()
         return self.split(names, ends)
 
+    def socket_bytes(self):
+        """What the last series read from sockets and wrote to them. An interrupted call has its result on a later line."""
+        total, is_transfer = 0, {}
+        with open(self.log, encoding="ascii", errors="replace") as lines:
+            for line in lines:
+                thread, _, what = line.split(None, 2)
+                if not what.startswith("<..."):
+                    is_transfer[thread] = re.match(r"(read|write|recv|send)\w*\(\d+<socket:", what)
+                if is_transfer.get(thread) and (result := re.search(r" = (\d+)$", what)):
+                    total += int(result[1])
+        return total
+
     def split(self, names, ends):
         found = [Counter() for _ in ends]
         is_blocked = {}  # by thread: its last epoll_ctl asked for room in a socket, which is waiting too

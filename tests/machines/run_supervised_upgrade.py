@@ -10,11 +10,14 @@ import sys
 from tests.harness import past_program
 from tests.harness.counter import Counter, choose, equal
 from tests.harness.waiting import until
+from tests.machines.client import BUCKET, INLINE
 from tests.machines.healing_cases import disk_ids
 from tests.machines.rig import PROGRAM
 from tests.machines.supervised import log_of, stopped_machines
+from tests.machines.survival import assert_readable, store
 
 RELEASE = "9f40cb2a"
+PACKED_COUNT = 150  # through each machine: enough to make its gateway open its own links
 
 
 def released_program():
@@ -29,6 +32,12 @@ def restart_with(cluster, machine, program):
     cluster.await_complete()
 
 
+def store_packed(cluster):
+    writes = store(cluster.machines, [INLINE] * PACKED_COUNT)
+    until("the small objects are packed", lambda: cluster.query("explain", BUCKET, writes[len(writes) // 2].key).get("extents"))
+    return writes
+
+
 def a_loaded_cluster_is_upgraded_machine_by_machine():
     released = released_program()
     with stopped_machines("2,2,1") as cluster:
@@ -37,15 +46,17 @@ def a_loaded_cluster_is_upgraded_machine_by_machine():
         cluster.start_all()
         cluster.await_complete()
         cluster.store_samples()
-        voters, disks = cluster.voter_ids(), disk_ids(cluster)
+        packed, voters, disks = store_packed(cluster), cluster.voter_ids(), disk_ids(cluster)
         with cluster.under_load():
             first, *others = cluster.machines
             for program in (PROGRAM, released, PROGRAM):
                 restart_with(cluster, first, program)
             for machine in others:
                 assert all(len(list(each.folder.glob("*/voter"))) == 1 for each in cluster.machines), "a voter has spread too early"
+                assert_readable(cluster.machines, packed)
                 restart_with(cluster, machine, PROGRAM)
             until("the voters with two disks have mirrors", lambda: cluster.voter_mirrors() == {"m1": 2, "m2": 2, "m3": 1})
+        assert_readable(cluster.machines, packed)
         equal((cluster.voter_ids(), disk_ids(cluster)), (voters, disks), "the voters and disks")
         assert not any("role_failed" in log_of(machine) or "machine_record_damaged" in log_of(machine) for machine in cluster.machines)
 

@@ -7,12 +7,15 @@ CAIRN_BINARY names another binary, CAIRN_TEST_KEEP=1 keeps the files.
 """
 import os
 import re
+from pathlib import Path
 
 from tests.cluster.cluster_world import pattern, with_cluster
 from tests.harness.server_world import equal, run_cases, true
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 
 OBJECTS = 400
+SEARCHED_BYTES = 16 << 20  # of each file
 SIZES = (1024, 3000, 4096, 8000)  # all inline at first
 
 
@@ -133,6 +136,20 @@ def in_cluster(cluster):
     until("an object is in an extent", lambda: cluster.ask("explain", "bucket", key(OBJECTS // 2)).get("extents"))
     check(cluster.gateway_s3(1), range(OBJECTS))
     equal(cluster.ask("fsck")["clean"], True, "fsck")
+    true(flip_stored_bit(cluster, body(OBJECTS // 2)), "the object's bytes are on a disk")
+    check(cluster.gateway_s3(0), range(OBJECTS))
+    true(read_metric(cluster.gateway_admins[0], "cairn_reads_decoded_total") > 0, "the damaged cell was read from parity")
+
+
+def flip_stored_bit(cluster, data):
+    """Changes a bit at the first place where a disk has the beginning of these bytes."""
+    for path in (path for disk in cluster.disks for path in Path(disk).rglob("*") if path.is_file()):
+        with open(path, "r+b") as file:
+            offset = file.read(SEARCHED_BYTES).find(data[:64])
+            if offset >= 0:
+                os.pwrite(file.fileno(), bytes([data[0] ^ 1]), offset)
+                return True
+    return False
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 #include "common/base/assert.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "gateway/data/cluster_map_links.h"
 #include "metadata/voter/voter_pipeline.h"
 #include "storage-node/superblock.h"
 
@@ -270,6 +271,7 @@ static void gateway_begin(struct server_sim *s)
     struct data_config data = data_config_default();
     s->session = session_create(&session);
     s->map = cluster_map_create(&map);
+    cluster_map_set_nodes_read_parts(s->map, true);
     data.copies_bytes_max = 20000;
     data.put_bytes_max = 20000;
     data_store_init(&s->store, s->env, &data, &s->meta, s->session, s->map);

@@ -4,6 +4,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "gateway/data/cluster_map_links.h"
 #include "gateway/data/object_reader.h"
 #include "gateway/data/object_writer.h"
 #include "gateway/data/shard_call.h"
@@ -154,6 +155,7 @@ static int world_open(void **state)
     struct cluster_map_config map = { .env = w.env, .executor = w.loop, .meta = &w.meta, .cluster = { { 9 } },
                                       .local = node_channel(w.node) };
     w.map = cluster_map_create(&map);
+    cluster_map_set_nodes_read_parts(w.map, true);
     struct data_config data = data_config_default();
     data.hedge_ms_min = 600000; /* so that only a lost shard is decoded, never a slow one */
     data_store_init(&w.store, w.env, &data, &w.meta, w.session, w.map);
@@ -326,6 +328,17 @@ static void frames_are_compressed_on_a_pool(void **state)
     mem_free(text);
 }
 
+static void short_ranges_match(void **state)
+{
+    (void)state;
+    unsigned seed = 1;
+    write_bytes(3000001);
+    for (unsigned i = 0; i < 500; i++) {
+        const uint64_t length = 1 + (uint64_t)rand_r(&seed) % (i % 2 == 0 ? 8192 : 100000);
+        read_bytes((uint64_t)rand_r(&seed) % (3000001 - length + 1), length);
+    }
+}
+
 static uint32_t drop;
 
 static void run_drop(struct task *task)
@@ -382,6 +395,7 @@ static void lost_shards_are_read_through_and_rebuilt(void **state)
             read_bytes(0, lengths[i]);
         }
         assert_true(atomic_load(&w.store.reads_decoded) > decoded);
+        read_bytes(1000, 4096); /* a part of the first shard, which is lost */
         on_loop(run_rebuild);
         assert_int_equal(w.rebuilt.status, ERRC_OK);
         assert_int_equal(w.meta_service.extents[0].missing, 0);
@@ -409,6 +423,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(objects_round_trip),
+        cmocka_unit_test(short_ranges_match),
         cmocka_unit_test(lost_shards_are_read_through_and_rebuilt),
         cmocka_unit_test(frames_are_compressed_on_a_pool),
         cmocka_unit_test(one_stream_is_measured),

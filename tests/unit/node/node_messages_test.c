@@ -78,6 +78,14 @@ static void every_message_round_trips(void **state)
     node_shard_read_encode(&long_read, &read);
     assert_int_equal(node_shard_read_decode(enc_slice(&long_read), &long_decoded), ERRC_OK);
     assert_int_equal(long_decoded.further_cells, 120);
+    const struct node_shard_read part = { .cell_count = 1, .part_offset = 8192, .part_bytes = 4096 };
+    enc_reset(&long_read);
+    node_shard_read_encode(&long_read, &part);
+    assert_int_equal(node_shard_read_decode(enc_slice(&long_read), &long_decoded), ERRC_OK);
+    assert_true(long_decoded.part_offset == 8192 && long_decoded.part_bytes == 4096 && long_decoded.further_cells == 0);
+    enc_reset(&long_read);
+    node_shard_read_encode(&long_read, &(struct node_shard_read){ .cell_count = 2, .part_bytes = 1 });
+    assert_int_not_equal(node_shard_read_decode(enc_slice(&long_read), &long_decoded), ERRC_OK);
     enc_free(&long_read);
     struct node_shard_read_reply read_reply = { .cell_crcs = slice_of(crcs, 12), .cell_bytes = 64 };
     ROUND_TRIP(node_shard_read_reply, &read_reply);

@@ -3,6 +3,9 @@
  *
  * Method: a real node, with a mock of the page cache and of the disk's faults for the cells of one shard.
  */
+#include "common/base/bytes.h"
+#include "common/base/crc32c.h"
+#include "common/base/level.h"
 #include "common/rpc/rpc_schema.h"
 #include "tests/lib/env_fault.h"
 #include "tests/lib/node_fixture.h"
@@ -29,7 +32,7 @@ static enum errc mock_pread(struct env *env, struct env_file *file, void *target
                             struct error *e)
 {
     const enum errc rc = inner_vt->pread(env, file, target, len, offset, ret_len, e);
-    if (rc != ERRC_OK || len != shard.bytes) {
+    if (rc != ERRC_OK || (len != shard.bytes && len != CELL_BYTES)) {
         return rc;
     }
     WAIT_UNTIL(!read_hangs);
@@ -100,6 +103,48 @@ static void only_a_new_gateway_gets_unchecked_cells(void **state)
     assert_int_equal(cells_ask(RPC_NODE_SHARD_READ, &gateway), ERRC_CORRUPT);
 }
 
+static enum errc part_ask(uint32_t offset, uint32_t bytes)
+{
+    const struct shard_header header = test_shard_header(&fixture.client, &shard);
+    const struct node_shard_read message = { .disk = fixture.client.disk,
+                                             .extent = header.extent,
+                                             .index = header.index,
+                                             .first_cell = 2,
+                                             .cell_count = 1,
+                                             .part_offset = offset,
+                                             .part_bytes = bytes };
+    struct enc head = ENC_INIT;
+    node_shard_read_encode(&head, &message);
+    const struct rpc_peer gateway = { .role = ROLE_GATEWAY, .level = LEVEL_CELL_PARTS };
+    struct rpc_call call = { .method = RPC_NODE_SHARD_READ, .head = enc_slice(&head), .peer = &gateway };
+    const enum errc rc = node_client_call(&fixture.client, &call);
+    if (rc == ERRC_OK) {
+        struct node_shard_read_reply reply;
+        assert_int_equal(node_shard_read_reply_decode(enc_slice(&call.reply), &reply), ERRC_OK);
+        assert_int_equal(call.reply_payloads[0]->len, bytes);
+        assert_int_equal(load_le32(reply.cell_crcs.data), crc32c(call.reply_payloads[0]->data, bytes));
+        assert_false(call.reply_checked);
+    }
+    rpc_call_release(&call);
+    enc_free(&head);
+    return rc;
+}
+
+static void a_part_is_served_only_from_a_sound_cell(void **state)
+{
+    (void)state;
+    for (unsigned cached = 0; cached < 2; cached++) {
+        is_cached = cached;
+        is_damaged = false;
+        assert_int_equal(part_ask(CELL_BYTES - 4096, 4096), ERRC_OK);
+        assert_int_equal(part_ask(CELL_BYTES - 4096, 4097), ERRC_INVALID);
+        assert_int_equal(part_ask(UINT32_MAX, 2), ERRC_INVALID);
+        is_damaged = true;
+        assert_int_equal(part_ask(0, 4096), ERRC_CORRUPT);
+        assert_int_equal(part_ask(4096, 4096), ERRC_CORRUPT);
+    }
+}
+
 static void few_prefetches_wait_ahead_of_a_repair(void **state)
 {
     (void)state;
@@ -127,6 +172,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_a_new_gateway_gets_unchecked_cells, node_begin, node_end),
+        cmocka_unit_test_setup_teardown(a_part_is_served_only_from_a_sound_cell, node_begin, node_end),
         cmocka_unit_test_setup_teardown(few_prefetches_wait_ahead_of_a_repair, node_begin, node_end),
         cmocka_unit_test_setup_teardown(a_failed_prefetch_fences, node_begin, node_end),
     };

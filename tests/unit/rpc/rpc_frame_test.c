@@ -223,7 +223,7 @@ static void limits_hold(void **state)
     bad = good;
     bad.kind = 0;
     assert_int_equal(decode(&bad, NULL), ERRC_INVALID);
-    bad.kind = RPC_FRAME_REPLY + 1;
+    bad.kind = RPC_FRAME_SHARE + 1;
     assert_int_equal(decode(&bad, NULL), ERRC_INVALID);
 
     struct enc enc = ENC_INIT;
@@ -235,6 +235,36 @@ static void limits_hold(void **state)
     buffer_unref(payloads[0]);
     buffer_unref(payloads[1]);
     enc_free(&enc);
+}
+
+static void only_a_well_formed_place_is_accepted(void **state)
+{
+    (void)state;
+    unsigned seed = 1, accepted_count = 0;
+    const uint32_t lengths[] = { 0, 1, RPC_PAYLOAD_BYTES_MAX, RPC_PAYLOAD_BYTES_MAX + 1 };
+    for (unsigned round = 0; round < 2000; round++) {
+        const struct rpc_frame_header header = {
+            .version = 1,
+            .kind = (uint8_t)(1 + rand_r(&seed) % 4),
+            .payload_count = (uint16_t)(rand_r(&seed) % 2),
+            .place = { (uint8_t)(1 + rand_r(&seed) % 3), (uint32_t)rand_r(&seed), lengths[rand_r(&seed) % 4] },
+        };
+        const struct rpc_place place = header.place;
+        const bool fits_kind = (header.kind == RPC_FRAME_REQUEST && place.use <= RPC_PLACE_ROOM) ||
+                               (header.kind == RPC_FRAME_REPLY && place.use == RPC_PLACE_PAYLOAD);
+        const bool is_valid = fits_kind && header.payload_count == 0 && place.bytes > 0 && place.bytes <= RPC_PAYLOAD_BYTES_MAX;
+        uint8_t bytes[RPC_HEADER_BYTES];
+        struct rpc_frame_header decoded;
+        rpc_frame_header_encode(&header, bytes);
+        assert_int_equal(rpc_frame_header_decode(bytes, 1, &decoded, NULL), is_valid ? ERRC_OK : ERRC_INVALID);
+        if (is_valid) {
+            accepted_count++;
+            assert_true(decoded.place.use == place.use && decoded.place.page == place.page && decoded.place.bytes == place.bytes);
+            assert_int_equal(rpc_frame_body_bytes(&decoded), 0);
+        }
+    }
+    assert_true(accepted_count > 0);
+    assert_int_equal(decode(&(struct rpc_frame_header){ .version = 1, .kind = RPC_FRAME_REQUEST, .place.page = 1 }, NULL), ERRC_INVALID);
 }
 
 /* Lengths in the table that do not add up to the header's. */
@@ -310,9 +340,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(payloads_are_summed_in_version_1_only),
-        cmocka_unit_test(frames_round_trip),        cmocka_unit_test(no_cut_is_a_frame),
-        cmocka_unit_test(every_flip_is_seen),       cmocka_unit_test(limits_hold),
-        cmocka_unit_test(payload_table_is_checked), cmocka_unit_test(versions),
+        cmocka_unit_test(frames_round_trip),
+        cmocka_unit_test(no_cut_is_a_frame),
+        cmocka_unit_test(every_flip_is_seen),
+        cmocka_unit_test(limits_hold),
+        cmocka_unit_test(only_a_well_formed_place_is_accepted),
+        cmocka_unit_test(payload_table_is_checked),
+        cmocka_unit_test(versions),
         cmocka_unit_test(hellos),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

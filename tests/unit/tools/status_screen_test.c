@@ -140,6 +140,26 @@ static void durations_are_rounded(void **state)
     }
 }
 
+static bool has_notice(const char *fact, json_int_t value, const char *code)
+{
+    json_auto_t *status = json_pack("{s:s,s:{},s:i,s:I}", "state", "ok", "links", "gateways_running", 1, fact, value);
+    status_advice_add(status);
+    char *notices = json_dumps(json_object_get(status, "notices"), 0);
+    const bool is_found = strstr(notices, code) != NULL;
+    free(notices);
+    return is_found;
+}
+
+static void the_leaders_limits_give_notice_at_70_percent(void **state)
+{
+    (void)state;
+    assert_false(has_notice("leader_busy_percent", 69, "leader_busy"));
+    assert_true(has_notice("leader_busy_percent", 70, "leader_busy"));
+    assert_false(has_notice("versions", 6999999999, "object_limit"));
+    assert_true(has_notice("versions", 7000000000, "object_limit"));
+    assert_true(has_notice("extents", 7000000000, "object_limit"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -147,6 +167,7 @@ int main(void)
         cmocka_unit_test(a_healthy_store_takes_twelve_lines),
         cmocka_unit_test(the_screen_follows_the_facts),
         cmocka_unit_test(durations_are_rounded),
+        cmocka_unit_test(the_leaders_limits_give_notice_at_70_percent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
