@@ -448,6 +448,7 @@ uint64_t buffer_idle_bytes(void)
 
 void buffer_idle_release(void)
 {
+    buffer_arena_sweep();
     for (size_t i = 0; i < SPARE_COUNT; i++) {
         spare_age(&spares[REGION_PRIVATE][i]);
         spare_age(&spares[REGION_SHARED][i]);

@@ -26,6 +26,7 @@ static struct {
     unsigned used_count;   /* regions from here on were never taken */
     unsigned free_count;
     uint16_t free_regions[REGION_COUNT];
+    atomic_bool is_retired[REGION_COUNT];
 } arena = { .once = PTHREAD_ONCE_INIT, .descriptor = -1 };
 
 /* A file that could shrink would let its owner kill the process that has mapped it. */
@@ -162,12 +163,30 @@ uint8_t *buffer_arena_take(void)
     return region;
 }
 
-void buffer_arena_give(uint8_t *region, bool is_reusable)
+static void region_empty(const uint8_t *region)
 {
     (void)range_change(FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, region, BUFFER_ARENA_REGION_BYTES);
-    if (is_reusable) {
-        spin_lock_take(&arena.lock);
-        arena.free_regions[arena.free_count++] = (uint16_t)(buffer_arena_offset(region) / BUFFER_ARENA_REGION_BYTES);
-        spin_lock_give(&arena.lock);
+}
+
+void buffer_arena_give(uint8_t *region, bool is_reusable)
+{
+    const size_t number = buffer_arena_offset(region) / BUFFER_ARENA_REGION_BYTES;
+    region_empty(region);
+    if (!is_reusable) {
+        atomic_store(&arena.is_retired[number], true);
+        return;
+    }
+    spin_lock_take(&arena.lock);
+    arena.free_regions[arena.free_count++] = (uint16_t)number;
+    spin_lock_give(&arena.lock);
+}
+
+void buffer_arena_sweep(void)
+{
+    const uint8_t *memory = atomic_load(&arena.memory);
+    for (size_t number = 0; memory != NULL && number < REGION_COUNT; number++) {
+        if (atomic_load(&arena.is_retired[number])) {
+            region_empty(memory + number * BUFFER_ARENA_REGION_BYTES);
+        }
     }
 }

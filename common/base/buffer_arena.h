@@ -22,6 +22,8 @@ bool buffer_arena_has_huge_pages(void);
 uint8_t *buffer_arena_take(void);
 /* Frees the region's memory. One that another process may still use is never taken again. */
 void buffer_arena_give(uint8_t *region, bool is_reusable);
+/* Frees such regions again, because the other process allocates whatever it touches late. */
+void buffer_arena_sweep(void);
 uint64_t buffer_arena_offset(const uint8_t *data);
 
 /* Maps a file of BUFFER_ARENA_BYTES, this process's or another's. NULL: it is no such file, or the system refuses. */

@@ -98,6 +98,7 @@ struct client_family {
     struct spin_lock lock;
     char *address; /* guarded by the lock */
     atomic_uint move_count;
+    _Atomic uint64_t room_bytes;
     _Atomic(const void *) long_caller; /* the loop that made the latest long call */
     /* When a member's transfers last moved. All of them compete for one link. */
     _Atomic uint64_t received_ns, delivered_ns;
@@ -114,7 +115,7 @@ struct rpc_client {
     unsigned link_total; /* with the retired ones */
     struct rpc_hello hello;
     struct client_family *family; /* NULL, or owned by the member whose config allows own links */
-    uint64_t room_bytes;          /* of shared memory that waits for replies */
+    _Atomic uint64_t room_bytes;  /* of shared memory that waits for replies, unless the family counts it */
 
     struct client_call **slots;
     uint32_t slot_count; /* grows up to config.calls_max */

@@ -11,6 +11,7 @@
 #include "common/rpc/rpc_urgency.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define PAYLOAD_OVERHEAD_BYTES 4096u     /* a buffer takes at least this */
 #define BULK_REPLY_BYTES (256u << 10)    /* what a bulk call counts for before its reply is there, at least */
@@ -203,6 +204,22 @@ static void on_first_loop(struct task *task)
     rpc_call_start(request->route->channel, &request->call);
 }
 
+/*
+ * A client that has given up frees its memory, which then reads as zeros. That does no harm to a call which counts only after a further one
+ * from that client. But SHARD_PUT is checked first and stored later, by itself.
+ */
+static struct buffer *payload_keep(uint16_t method, struct buffer *view)
+{
+    if (method != RPC_NODE_SHARD_PUT) {
+        return view;
+    }
+    struct buffer *copy = buffer_new(view->len);
+    memcpy(copy->data, view->data, view->len);
+    copy->len = view->len;
+    buffer_unref(view);
+    return copy;
+}
+
 /* The connection, and with it the mapping, outlives its requests. */
 static void place_take(struct rpc_request *request)
 {
@@ -213,7 +230,7 @@ static void place_take(struct rpc_request *request)
     }
     struct buffer *view = peer_memory_view(request->connection->memory, rpc_place_offset(place), place.bytes);
     if (place.use == RPC_PLACE_PAYLOAD) {
-        frame->payloads[frame->payload_count++] = view;
+        frame->payloads[frame->payload_count++] = payload_keep(frame->header.method, view);
     } else {
         request->call.reply_room = view;
     }

@@ -5,7 +5,7 @@
 #include "common/base/level.h"
 #include "common/rpc/rpc_client_parts.h"
 
-#define ROOM_BYTES_MAX (64u << 20) /* of one client: calls to a hung disk keep their rooms after their callers have left */
+#define ROOM_BYTES_MAX (64u << 20) /* for one server: calls to a hung disk keep their rooms after their callers have left */
 
 void sharing_offer(struct link *link)
 {
@@ -28,10 +28,15 @@ static void place_set(struct client_call *call, enum rpc_place_use use, struct b
         (struct rpc_place){ (uint8_t)use, (uint32_t)(buffer_arena_offset(buffer->data) / RPC_PLACE_PAGE_BYTES), (uint32_t)bytes };
 }
 
+static _Atomic uint64_t *room_bytes_of(struct rpc_client *client)
+{
+    return client->family != NULL ? &client->family->room_bytes : &client->room_bytes;
+}
+
 static void room_offer(struct client_call *call)
 {
     struct rpc_client *client = call->client;
-    if (call->call->reply_bytes < BUFFER_SHARED_BYTES_MIN || client->room_bytes >= ROOM_BYTES_MAX) {
+    if (call->call->reply_bytes < BUFFER_SHARED_BYTES_MIN || atomic_load(room_bytes_of(client)) >= ROOM_BYTES_MAX) {
         return;
     }
     struct buffer *room = buffer_new_shared(call->call->reply_bytes);
@@ -40,7 +45,7 @@ static void room_offer(struct client_call *call)
         return;
     }
     place_set(call, RPC_PLACE_ROOM, room, room->capacity);
-    client->room_bytes += room->capacity;
+    atomic_fetch_add(room_bytes_of(client), room->capacity);
 }
 
 void sharing_begin(struct link *link, struct client_call *call)
@@ -82,7 +87,7 @@ void sharing_end(struct client_call *call, bool is_answered)
         buffer_abandon(call->shared);
     }
     if (call->header.place.use == RPC_PLACE_ROOM) {
-        call->client->room_bytes -= call->header.place.bytes;
+        atomic_fetch_sub(room_bytes_of(call->client), call->header.place.bytes);
     }
     buffer_unref(call->shared);
     call->shared = NULL;

@@ -5,18 +5,21 @@
  * Method: real sockets and a real mapping. The service keeps each call, so the test can look at the memory from both sides.
  */
 #include "common/base/buffer_arena.h"
+#include "common/base/buffer_idle.h"
 #include "common/base/buffer_shared.h"
 #include "common/io/local_socket.h"
 #include "common/io/peer_memory.h"
 #include "tests/lib/waiting.h"
 #include "tests/lib/wire_world.h"
 
+#include <errno.h>
 #include <sched.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 
@@ -116,11 +119,11 @@ static struct buffer *payload_new(void)
 }
 
 /* Whether the service sees a change that the client makes after the call has arrived. */
-static bool payload_is_shared(void)
+static bool payload_is_shared(uint16_t method)
 {
     struct buffer *payload = payload_new();
     struct wire_call call = { .call = { .payloads = { payload }, .payload_count = 1 } };
-    struct rpc_call *served = call_arrive(&call, RPC_NODE_SHARD_WRITE, 0);
+    struct rpc_call *served = call_arrive(&call, method, 0);
     assert_int_equal(served->payload_count, 1);
     assert_true(slice_equal(buffer_slice(served->payloads[0]), buffer_slice(payload)));
     wire_world_run_loops(&world, 1);
@@ -136,7 +139,14 @@ static void a_payload_is_not_copied(void **state)
 {
     (void)state;
     client_open(ROLE_GATEWAY);
-    assert_true(payload_is_shared());
+    assert_true(payload_is_shared(RPC_NODE_SHARD_WRITE));
+}
+
+static void a_whole_shard_cannot_change_after_its_check(void **state)
+{
+    (void)state;
+    client_open(ROLE_GATEWAY);
+    assert_false(payload_is_shared(RPC_NODE_SHARD_PUT));
 }
 
 static void reply_with(struct rpc_call *served, struct buffer *buffer, size_t bytes)
@@ -192,6 +202,11 @@ static void a_late_answer_cannot_change_another_buffer(void **state)
         assert_null(memchr(others[i]->data, 'r', PAYLOAD_BYTES));
         buffer_unref(others[i]);
     }
+    buffer_trim();
+    buffer_idle_release();
+    struct stat arena;
+    assert_int_equal(fstat(buffer_arena_descriptor(), &arena), 0);
+    assert_int_equal(arena.st_blocks, 0);
 }
 
 static void a_hung_server_holds_only_so_many_rooms(void **state)
@@ -217,7 +232,7 @@ static void only_a_gateway_shares(void **state)
     (void)state;
     client_open(ROLE_METADATA);
     assert_false(room_is_offered());
-    assert_false(payload_is_shared());
+    assert_false(payload_is_shared(RPC_NODE_SHARD_WRITE));
 }
 
 static void nothing_is_shared_over_tcp(void **state)
@@ -226,7 +241,7 @@ static void nothing_is_shared_over_tcp(void **state)
     assert_int_equal(setenv(LOCAL_SOCKET_VARIABLE, "off", 1), 0);
     client_open(ROLE_GATEWAY);
     assert_false(room_is_offered());
-    assert_false(payload_is_shared());
+    assert_false(payload_is_shared(RPC_NODE_SHARD_WRITE));
 }
 
 /* A child listens, which makes it the peer. */
@@ -245,11 +260,11 @@ static bool descriptor_reaches_child(int namespaces)
         _exit(1);
     }
     int status;
-    assert_int_equal(waitpid(child, &status, WUNTRACED), child);
+    assert_int_equal(TEMP_FAILURE_RETRY(waitpid(child, &status, WUNTRACED)), child);
     const bool listens = WIFSTOPPED(status) && connect(fd, (struct sockaddr *)&address, len) == 0;
     const bool is_sent = listens && local_socket_send_descriptor(fd, buffer_arena_descriptor(), "x", 1);
     if (WIFSTOPPED(status)) {
-        assert_true(kill(child, SIGKILL) == 0 && waitpid(child, &status, 0) == child);
+        assert_true(kill(child, SIGKILL) == 0 && TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) == child);
     }
     assert_true(close(listener) == 0 && close(fd) == 0);
     if (!listens) {
@@ -289,6 +304,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_payload_is_not_copied, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_whole_shard_cannot_change_after_its_check, setup, teardown),
         cmocka_unit_test_setup_teardown(a_reply_may_use_the_room_or_ignore_it, setup, teardown),
         cmocka_unit_test_setup_teardown(a_late_answer_cannot_change_another_buffer, setup, teardown),
         cmocka_unit_test_setup_teardown(a_hung_server_holds_only_so_many_rooms, setup, teardown),
