@@ -71,6 +71,8 @@ void rebuild_claim_make(struct rebuild_load *load, struct cluster_map *map, cons
     if (ret->copied != wanted && !plan->adopt_only && ret->needed < extent->code.k) {
         ret->needed = extent->code.k < offered ? extent->code.k : offered;
     }
+    ret->bytes = extent->stored_bytes / extent->code.k * ret->needed +
+                 extent->stored_bytes / plan->after.code.k * (unsigned)__builtin_popcount(ret->written);
 }
 
 /* ---- taking and giving ---- */

@@ -38,6 +38,7 @@ struct rebuild_claim {
     uint32_t copied;                                                       /* those of them that are needed as they are */
     uint32_t written;                                                      /* targets */
     unsigned needed;                                                       /* sources in all */
+    uint64_t bytes;                                                        /* that it reads and writes */
     bool urgent;
     bool is_small; /* its time goes into syncs, which many can share, rather than into bytes */
     uint32_t read; /* while it is taken: the sources that it counts on */

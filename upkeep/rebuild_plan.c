@@ -93,7 +93,7 @@ static bool drain_is_safe(const struct asked *a)
 /* The least that a new set of shards must survive. A zone counts only if the class can survive one. */
 static enum durability recode_floor(const struct group_site *site, const struct extent *extent)
 {
-    const enum durability required = durability_goal_of(site->goal.wanted, false).required;
+    const enum durability required = site->goal.kept;
     const struct scheme scheme = { extent->code.k, extent->code.m };
     const enum durability now = durability_of(site->places, extent_positions(extent, ~extent->missing, site->disk_count), scheme);
     if (!site->counts_machines || now <= required) {

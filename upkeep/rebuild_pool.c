@@ -5,10 +5,13 @@
 #include "upkeep/client_meter.h"
 #include "upkeep/rebuild_load.h"
 
+#include <sys/param.h>
+
 #define WAITING_PER_PLACE 8   /* to choose from, for each that may be under way */
 #define LOCAL_JOBS_MAX    64
 #define MANY_JOBS         32
 #define SMALL_POOL_MAX    256              /* jobs under way on a single server, and jobs that wait in a small cluster */
+#define LIMIT_LOOK_MS     50
 #define MISSES_MAX        256              /* waiting jobs of one rank that a look passes over; the next look continues after them */
 #define RANK_LOST         (CODE_M_MAX + 1) /* the lower ranks are those of meta_repair_rank() */
 #define RANK_MOVE         (RANK_LOST + 1)
@@ -44,6 +47,9 @@ struct rebuild_pool {
     struct task task;
     bool posted;
     struct client_meter meter;
+    uint64_t limit;                     /* as of the last look */
+    uint64_t owed_bytes, owed_since_ns; /* what has begun beyond the limit */
+    struct timer limit_timer;
 };
 
 static const struct extent_rebuild_result canceled = { .status = ERRC_CANCELED };
@@ -167,6 +173,7 @@ static bool job_enter(struct pool_job *job)
     list_remove(&job->node);
     list_append(&job->pool->begun, &job->node);
     job->pool->begun_count++;
+    job->pool->owed_bytes += job->claim.bytes;
     return true;
 }
 
@@ -197,6 +204,7 @@ static void on_record(struct meta_op *op)
     struct pool_job *job = op->data;
     bool known = op->status == ERRC_OK;
     bool there = known && op->extent.outcome == META_OK;
+    job->pool->owed_bytes -= MIN(job->claim.bytes, job->pool->owed_bytes); /* it is counted again if it does begin */
     job_leave(job);
     job->extent = there ? op->extent.extent : job->extent;
     meta_op_release(op);
@@ -224,9 +232,32 @@ static void job_fetch(struct pool_job *job)
 
 /* ---- all ---- */
 
+/* An extent begins once the time that has passed makes up for the bytes of those before it. */
+static void limit_follow(struct rebuild_pool *pool)
+{
+    const uint64_t now_ns = env_now_ns(pool->config.executor->env);
+    const uint64_t limit = pool->limit = pool->config.limit != NULL ? pool->config.limit(pool->config.may_data) : 0;
+    const double allowed_bytes = (double)(now_ns - pool->owed_since_ns) / 1e9 * (double)limit;
+    pool->owed_bytes = limit > 0 && (double)pool->owed_bytes > allowed_bytes ? pool->owed_bytes - (uint64_t)allowed_bytes : 0;
+    pool->owed_since_ns = now_ns;
+}
+
+static bool is_over_limit(const struct rebuild_pool *pool)
+{
+    return pool->limit > 0 && pool->owed_bytes > pool->limit / 1000 * LIMIT_LOOK_MS;
+}
+
+static void on_limit_timer(struct task *task)
+{
+    struct rebuild_pool *pool = container_of(task, struct rebuild_pool, limit_timer.task);
+    if (pool->waiting_count > 0) {
+        rebuild_pool_look(pool);
+    }
+}
+
 static bool may_begin(const struct rebuild_pool *pool, unsigned most)
 {
-    return (!pool->load.is_local || pool->begun_count < SMALL_POOL_MAX) &&
+    return !is_over_limit(pool) && (!pool->load.is_local || pool->begun_count < SMALL_POOL_MAX) &&
            rebuild_load_weight(&pool->load, pool->begun_count, pool->load.small_claims) < most;
 }
 
@@ -255,10 +286,14 @@ static void jobs_begin(struct rebuild_pool *pool)
 {
     const unsigned most = pool->waiting_count == 0 ? 0 : begun_max(pool);
     rebuild_load_serving(&pool->load, serves_clients(pool));
+    limit_follow(pool);
     for (unsigned rank = 0; rank < RANK_COUNT; rank++) {
         rank_begin(pool, &pool->waiting[rank], most);
     }
     pool->unseen_count = 0;
+    if (pool->waiting_count > 0 && is_over_limit(pool)) {
+        timer_start(pool->config.executor, &pool->limit_timer, LIMIT_LOOK_MS);
+    }
 }
 
 static void on_look(struct task *task)
@@ -309,12 +344,16 @@ struct rebuild_pool *rebuild_pool_new(const struct rebuild_pool_config *config)
     }
     list_init(&pool->begun);
     pool->task.run = on_look;
+    pool->limit_timer.task.run = on_limit_timer;
     return pool;
 }
 
 void rebuild_pool_free(struct rebuild_pool *pool)
 {
     ASSERT(rebuild_pool_is_idle(pool));
+    if (pool->limit_timer.armed) {
+        timer_stop(pool->config.executor, &pool->limit_timer);
+    }
     if (pool->crew != NULL) {
         repair_crew_free(pool->crew);
     }

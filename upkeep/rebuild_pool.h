@@ -32,6 +32,7 @@ struct rebuild_pool_config {
     const struct repair_crew_config *crew; /* NULL: this process works alone */
     uint64_t bytes_per_second;             /* of each extent; 0: no limit */
     uint64_t (*served)(void *may_data);    /* of a process that has all disks itself: its counter for client_meter.h. Else NULL */
+    uint64_t (*limit)(void *may_data);     /* bytes that all extents together may read and write in a second. 0 or NULL: any number */
     bool (*may)(void *data);               /* false: all are canceled. NULL: always */
     void *may_data;
     /* True: this extent does not begin now. rebuild_pool_look() when that changes. */

@@ -418,6 +418,7 @@ struct repair_worker *repair_worker_start(const struct repair_worker_config *con
         .may = config->may,
         .may_data = config->may_data,
         .served = config->served,
+        .limit = config->limit,
         .held = is_held,
         .ended = on_ended,
         .changed = on_pool_changed,

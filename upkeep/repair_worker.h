@@ -21,6 +21,7 @@ struct repair_worker_config {
     bool (*may)(void *data);       /* asked again and again: false: not this process's to do now, it stops. NULL: always */
     void *may_data;
     uint64_t (*served)(void *may_data);    /* as in rebuild_pool_config */
+    uint64_t (*limit)(void *may_data);     /* likewise */
     const struct repair_crew_config *crew; /* NULL: this process works alone */
     uint64_t bytes_per_second;             /* read for one extent; 0: no limit */
     uint32_t idle_ms;              /* between passes; 0: 2000 */

@@ -122,10 +122,13 @@ enum durability durability_of_layout(const struct spread_place *disks, unsigned 
     return layout_allows(DURABILITY_ZONE, disks, disk_count, scheme) ? DURABILITY_ZONE : DURABILITY_NODE;
 }
 
-struct durability_goal durability_goal_of(enum durability of_layout, bool is_lone_node)
+struct durability_goal durability_goal_of(enum durability rule, enum durability of_layout, bool is_lone_node)
 {
-    const bool is_exempt = of_layout < DURABILITY_NODE || is_lone_node;
-    return (struct durability_goal){ .wanted = of_layout, .required = is_exempt ? DURABILITY_DISK : DURABILITY_NODE };
+    ASSERT(rule >= DURABILITY_DISK && of_layout >= DURABILITY_DISK);
+    const enum durability kept = rule < of_layout ? rule : of_layout;
+    return (struct durability_goal){ .wanted = rule == DURABILITY_DISK ? DURABILITY_DISK : of_layout,
+                                     .kept = kept,
+                                     .required = is_lone_node ? DURABILITY_DISK : kept };
 }
 
 unsigned durability_width(enum durability level, const struct spread_place *places, uint64_t usable, unsigned m)

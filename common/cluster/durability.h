@@ -27,6 +27,7 @@ struct loss_tolerance {
 
 struct durability_goal {
     enum durability wanted;   /* worth a narrower scheme */
+    enum durability kept;     /* stored stripes that fall short of it are rewritten */
     enum durability required; /* worth refusing a write */
 };
 
@@ -35,8 +36,11 @@ enum durability durability_of(const struct spread_place *places, uint64_t shards
 
 /* The level that a class can reach on these disks: at least DURABILITY_DISK. With fewer than k + m, that of the scheme that fits. */
 enum durability durability_of_layout(const struct spread_place *disks, unsigned disk_count, struct scheme class);
-/* `is_lone_node`: the cluster has two storage nodes, and the leader holds one of them offline or in maintenance. */
-struct durability_goal durability_goal_of(enum durability of_layout, bool is_lone_node);
+/*
+ * `rule` is the cluster's setting, from DURABILITY_DISK up.
+ * `is_lone_node`: the cluster has two storage nodes, and the leader holds one of them offline or in maintenance.
+ */
+struct durability_goal durability_goal_of(enum durability rule, enum durability of_layout, bool is_lone_node);
 
 /* How many of the usable places an extent with m parity shards can occupy at this level. */
 unsigned durability_width(enum durability level, const struct spread_place *places, uint64_t usable, unsigned m);

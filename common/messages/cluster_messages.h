@@ -75,6 +75,7 @@ struct node_heartbeat_reply {
     bool counts_only_disks;    /* only with `leads`, from level 12: the durability rule is "disk" */
     bool nodes_read_runs;      /* only with `leads`: the cluster has reached LEVEL_RUNS */
     bool nodes_read_parts;     /* only with `leads`: the cluster has reached LEVEL_CELL_PARTS */
+    bool counts_zones;         /* only with `leads`, from LEVEL_ZONES: the durability rule is "zone" */
     uint32_t voter_count;
     struct cluster_voter voters[CLUSTER_VOTERS_MAX]; /* processes of that role, by the map */
     uint32_t away_count;       /* disks of the map that are not in service, as the voter has heard */

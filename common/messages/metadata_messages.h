@@ -760,6 +760,14 @@ struct meta_node {                  /* a process of the cluster */
     struct slice address;           /* ADDR:PORT; empty for a gateway */
     struct slice name, zone, rack;
 };
+
+/* A witness has no disks and so no rack. Its processes have this one instead, which is not a name that an operator can give. */
+#define META_WITNESS_RACK "(witness)"
+static inline bool meta_node_is_witness(const struct meta_node *node)
+{
+    return slice_equal_str(node->rack, META_WITNESS_RACK);
+}
+
 struct meta_node_put { struct meta_node node; };     /* insert, or replace where the key is the same. NODE_TAKEN, NODE_REMOVED */
 
 #define META_PRUNE_LEVEL 12u /* expired gateways leave the map, and closed sessions share rows */

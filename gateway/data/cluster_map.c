@@ -16,6 +16,7 @@ struct cluster_map *cluster_map_create(const struct cluster_map_config *config)
 {
     struct cluster_map *map = mem_zalloc(sizeof(*map));
     map->config = *config;
+    map->rule = DURABILITY_NODE;
     map->view = map_view_create();
     sharded_lock_init(&map->view_lock);
     spin_lock_init(&map->lock);
@@ -283,6 +284,7 @@ void cluster_map_shard_fill(struct cluster_map *map, const struct map_view *view
         .removed = disk->map_state == META_DISK_REMOVED,
         .primary = map_view_is_primary(group, position),
         .is_local = disk->link != NULL && atomic_load(&disk->link->link.is_local),
+        .is_near = disk->link != NULL && atomic_load(&disk->link->link.is_near),
         .reads_runs = disk->medium == MEDIUM_HDD && atomic_load(&map->nodes_read_runs),
         .reads_parts = atomic_load(&map->nodes_read_parts),
     };

@@ -48,6 +48,7 @@ struct cluster_map_shard {
     bool primary;                  /* of the group */
     bool is_local;                 /* its node is another process of this machine */
     bool reads_runs;               /* it is a hard disk, and its node understands node_shard_read.further_cells */
+    bool is_near;                  /* its node is in this process's zone, and the cluster has other zones too */
     bool reads_parts;              /* its node understands node_shard_read.part_bytes */
 };
 
@@ -94,6 +95,7 @@ void cluster_map_destroy(struct cluster_map *map); /* nothing under way */
 struct cluster_id cluster_map_cluster(const struct cluster_map *map);
 /* How the node is reached from now on. Channels given earlier may still be in use: the caller keeps them while anybody asks the map. */
 void cluster_map_set_node(struct cluster_map *map, struct node_id node, struct rpc_channel *channel);
+void cluster_map_set_node_near(struct cluster_map *map, struct node_id node, bool is_near); /* cluster_map_shard.is_near */
 
 /* Asks for the map; many calls at once share one query. done(data, status) on the map's executor; may be NULL. */
 void cluster_map_refresh(struct cluster_map *map, void (*done)(void *data, enum errc status), void *data);

@@ -2,16 +2,16 @@
 
 #include "gateway/data/cluster_map_parts.h"
 
-void cluster_map_set_counts_machines(struct cluster_map *map, bool counts_machines)
+void cluster_map_set_rule(struct cluster_map *map, enum durability rule)
 {
-    if (atomic_exchange(&map->counts_only_disks, !counts_machines) == counts_machines) {
+    if (atomic_exchange(&map->rule, rule) != rule) {
         atomic_fetch_add(&map->health, 1); /* weights and the repair walk follow it */
     }
 }
 
-bool cluster_map_counts_machines(struct cluster_map *map)
+enum durability cluster_map_rule(struct cluster_map *map)
 {
-    return !atomic_load(&map->counts_only_disks);
+    return atomic_load(&map->rule);
 }
 
 /* Only the leader's word counts. What this process cannot reach may be well, and this process cut off. */
@@ -27,12 +27,12 @@ static bool node_is_in_service(const struct map_view *view, struct node_id node)
 
 struct durability_goal cluster_map_class_goal(struct cluster_map *map, const struct map_view *view, const struct map_view_class *class)
 {
-    if (class == NULL || !cluster_map_counts_machines(map)) {
-        return durability_goal_of(DURABILITY_DISK, false);
+    if (class == NULL) {
+        return durability_goal_of(DURABILITY_DISK, DURABILITY_DISK, false);
     }
     const struct map_view_pair *pair = &view->pair;
     const bool is_lone_node = pair->is_all && !(node_is_in_service(view, pair->nodes[0]) && node_is_in_service(view, pair->nodes[1]));
-    return durability_goal_of(class->of_layout, is_lone_node);
+    return durability_goal_of(cluster_map_rule(map), class->of_layout, is_lone_node);
 }
 
 struct durability_goal cluster_map_group_goal(struct cluster_map *map, const struct map_view *view, const struct map_view_group *group)
@@ -62,8 +62,7 @@ uint64_t extent_positions(const struct extent *extent, uint32_t shards, unsigned
 bool extent_is_crowded(const struct extent *extent, const struct spread_place *places, unsigned disk_count, struct durability_goal goal)
 {
     const struct scheme scheme = { extent->code.k, extent->code.m };
-    return goal.wanted >= DURABILITY_NODE &&
-           durability_of(places, extent_positions(extent, UINT32_MAX, disk_count), scheme) < DURABILITY_NODE;
+    return goal.kept >= DURABILITY_NODE && durability_of(places, extent_positions(extent, UINT32_MAX, disk_count), scheme) < goal.kept;
 }
 
 enum durability cluster_map_durability(struct cluster_map *map, const struct extent *extent, const struct cluster_map_shard *where,

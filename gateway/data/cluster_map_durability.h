@@ -23,9 +23,14 @@ struct group_site {
     bool counts_machines;
 };
 
-/* The cluster's setting, which is true at first. If it is false, every goal is DURABILITY_DISK. */
-void cluster_map_set_counts_machines(struct cluster_map *map, bool counts_machines);
-bool cluster_map_counts_machines(struct cluster_map *map);
+/* The cluster's setting: what a write must survive, if its class can. It is DURABILITY_NODE at first. */
+void cluster_map_set_rule(struct cluster_map *map, enum durability rule);
+enum durability cluster_map_rule(struct cluster_map *map);
+
+static inline bool cluster_map_counts_machines(struct cluster_map *map)
+{
+    return cluster_map_rule(map) >= DURABILITY_NODE;
+}
 
 struct durability_goal cluster_map_goal(struct cluster_map *map, struct scheme class, uint8_t medium);
 /* What an extent survives with these of its shards (bits by index). A shard whose position has another disk than in `where` is lost. */
@@ -35,7 +40,7 @@ enum durability cluster_map_durability(struct cluster_map *map, const struct ext
 bool cluster_map_site(struct cluster_map *map, uint32_t group, struct group_site *ret);
 /* The positions of these shards (bits by index) that a group of `disk_count` disks has. */
 uint64_t extent_positions(const struct extent *extent, uint32_t shards, unsigned disk_count);
-/* Whether one node holds more than m of the extent's shards, missing ones included, although the goal is to survive a node. */
+/* Whether a node or zone that the goal is to survive holds more than m of the extent's shards, missing ones included. */
 bool extent_is_crowded(const struct extent *extent, const struct spread_place *places, unsigned disk_count, struct durability_goal goal);
 
 #endif

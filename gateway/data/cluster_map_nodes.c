@@ -45,6 +45,13 @@ void cluster_map_set_node(struct cluster_map *map, struct node_id id, struct rpc
     spin_lock_give(&map->lock);
 }
 
+void cluster_map_set_node_near(struct cluster_map *map, struct node_id id, bool is_near)
+{
+    spin_lock_take(&map->lock);
+    atomic_store(&node_get(map, id)->link.is_near, is_near);
+    spin_lock_give(&map->lock);
+}
+
 void cluster_map_links_set(struct cluster_map *map, struct map_view *view)
 {
     for (unsigned i = 0; i < view->disk_count; i++) {

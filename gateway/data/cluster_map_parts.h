@@ -19,7 +19,7 @@
 struct node_link {
     _Atomic enum link_condition condition; /* that of `health` */
     _Atomic uint64_t round_trip_ns;        /* likewise */
-    atomic_bool is_watched, is_probed, is_local;
+    atomic_bool is_watched, is_probed, is_local, is_near;
     struct spin_lock lock; /* guards the rest */
     struct link_health health;
     bool is_refused; /* it refuses connections, as during a restart, which earns no period of avoidance */
@@ -42,7 +42,8 @@ struct cluster_map {
     _Atomic uint64_t disk_returns;
     _Atomic uint64_t fill;                    /* counts the changes of their free bytes */
     _Atomic uint64_t groups_compared;         /* by placements that drawing did not settle */
-    atomic_bool counts_only_disks, nodes_read_runs, nodes_read_parts;
+    _Atomic enum durability rule;
+    atomic_bool nodes_read_runs, nodes_read_parts;
     atomic_int watched_links;
     _Atomic uint64_t watch_due_ns;
     _Atomic uint64_t avoids_disks_until_ns; /* the latest disk_health.avoided_until_ns */

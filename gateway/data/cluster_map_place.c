@@ -250,8 +250,10 @@ struct cluster_map_group_stand cluster_map_group_stand(struct cluster_map *map, 
         stand.leaving = stand.leaving || (!lost && disk_leaves(disk));
         stand.misplaced = stand.misplaced || !map_view_is_primary(group, i);
     }
-    stand.crowded = group != NULL && cluster_map_group_goal(map, view, group).wanted >= DURABILITY_NODE &&
-                    (stand.misplaced || group->of_primaries < DURABILITY_NODE);
+    if (group != NULL) {
+        const enum durability kept = cluster_map_group_goal(map, view, group).kept;
+        stand.crowded = kept >= DURABILITY_NODE && (stand.misplaced || group->of_primaries < kept);
+    }
     map_view_unref(view);
     return stand;
 }

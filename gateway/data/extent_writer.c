@@ -461,7 +461,9 @@ static void placement_refused(struct extent_writer *writer, enum errc rc)
         writer_fail(writer, rc, "the disks are full");
     } else if (writer_is_patient(writer)) {
         disks_await(writer);
-    } else if (writer_goal(writer).required >= DURABILITY_NODE) {
+    } else if (writer_goal(writer).required == DURABILITY_ZONE) {
+        writer_fail(writer, ERRC_UNAVAILABLE, "too few zones can be written to survive the loss of one");
+    } else if (writer_goal(writer).required == DURABILITY_NODE) {
         writer_fail(writer, ERRC_UNAVAILABLE, "too few storage nodes can be written to survive the loss of one");
     } else {
         writer_fail(writer, ERRC_UNAVAILABLE, "too few disks can be written");

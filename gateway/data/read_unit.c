@@ -620,7 +620,8 @@ static void local_parity_use(struct read_unit *unit)
 {
     const unsigned k = unit->geometry.code.k;
     for (unsigned i = k; i < shard_count(unit); i++) {
-        if ((unit->chosen >> i & 1) != 0 && unit->where[i].is_local && unit->shards[i].state == UNIT_UNTRIED) {
+        const bool is_close = unit->where[i].is_local || unit->where[i].is_near;
+        if ((unit->chosen >> i & 1) != 0 && is_close && unit->shards[i].state == UNIT_UNTRIED) {
             shard_ask(unit, i, unit->shards[0].want_first, unit->shards[0].want_end);
         }
     }

@@ -37,13 +37,15 @@ static unsigned most_crowded(uint32_t shards, const struct extent *extent, const
 uint32_t shard_choice(const struct data_store *store, const struct extent *extent, const struct cluster_map_shard where[CODE_SHARDS_MAX])
 {
     const unsigned k = extent->code.k;
-    uint32_t usable = 0, local = 0;
+    uint32_t usable = 0, local = 0, in_zone = 0;
     for (unsigned i = 0; i < k + extent->code.m; i++) {
         usable |= (uint32_t)(where[i].readable && where[i].channel != NULL && !where[i].slow) << i;
         local |= (uint32_t)where[i].is_local << i;
+        in_zone |= (uint32_t)where[i].is_near << i;
     }
     usable &= ~extent->missing;
-    const uint32_t near = local_disks_keep_up(store) ? choice_fill(0, usable & local, k) : 0;
+    const uint32_t on_machine = local_disks_keep_up(store) ? choice_fill(0, usable & local, k) : 0;
+    const uint32_t near = choice_fill(on_machine, usable & in_zone, k);
     uint32_t data = usable & ((1U << k) - 1) & ~near;
     while ((unsigned)__builtin_popcount(near | data) > k) { /* so that the other machines' links carry equal loads */
         data &= ~(1U << most_crowded(data, extent, where));

@@ -3,7 +3,7 @@
  *
  * Decoding costs less than a trip over the network, so parity on the gateway's own machine replaces data on other machines. That stops
  * while the machine's own disks answer more slowly than the others, as they do when one gateway serves all clients from hard disks.
- * The choice is the same for all stripes of an extent, so that disks can read ahead.
+ * Next come all shards in the gateway's zone. The choice is the same for all stripes of an extent, so that disks can read ahead.
  */
 #ifndef GATEWAY_DATA_SHARD_CHOICE_H
 #define GATEWAY_DATA_SHARD_CHOICE_H

@@ -233,6 +233,8 @@ MUST_CHECK enum errc voter_users(struct voter *voter, const struct machine_audit
 /* Ends leading, if it does: it answers nothing as a leader any more, another voter is named, and done(data) runs on the
  * executor once this one leads no more, or after 1.5 s. A leader without another voter leads on. Not twice at a time. */
 void voter_hand_over(struct voter *voter, void (*done)(void *data), void *data);
+/* The same, to the member with this id in struct voter_status. */
+void voter_hand_over_to(struct voter *voter, uint64_t member_id, void (*done)(void *data), void *data);
 /* No call may be started after this. Waits for what is under way; done(data) on the executor. */
 void voter_close(struct voter *voter, void (*done)(void *data), void *data);
 

@@ -206,7 +206,8 @@ static uint64_t successor(struct voter *voter)
     return best;
 }
 
-bool voter_yield(struct voter *voter)
+/* `to` is a member's Raft id, or 0 for the best one. */
+static bool yield_to(struct voter *voter, uint64_t to)
 {
     struct raft_core_update update;
     struct error e = ERROR_INIT;
@@ -219,7 +220,7 @@ bool voter_yield(struct voter *voter)
     voter->lead.yield_by_ns = 0;
     voter->lead.yields = true;
     voter_lease_update(voter); /* none any more: whom it names may be voted for at once, or long after */
-    if (raft_core_transfer(voter->raft.core, env_now_ns(voter->env) / NS_PER_MS, successor(voter), &update, &e) != ERRC_OK) {
+    if (raft_core_transfer(voter->raft.core, env_now_ns(voter->env) / NS_PER_MS, to != 0 ? to : successor(voter), &update, &e) != ERRC_OK) {
         voter->lead.yields = false; /* nobody else votes: it leads on to its close */
         voter_lease_update(voter);
         return false;
@@ -228,6 +229,11 @@ bool voter_yield(struct voter *voter)
     voter_core_take(voter, &update, NULL, NULL);
     voter_queue_refuse(voter);
     return true;
+}
+
+bool voter_yield(struct voter *voter)
+{
+    return yield_to(voter, 0);
 }
 
 uint64_t voter_hang_ns(const struct voter *voter)
@@ -264,6 +270,7 @@ void voter_yield_for_good(struct voter *voter)
 struct hand_over {
     struct task task;
     struct voter *voter;
+    uint64_t to;
     void (*done)(void *data);
     void *data;
 };
@@ -272,7 +279,7 @@ static void on_hand_over(struct task *task)
 {
     struct hand_over *asked = container_of(task, struct hand_over, task);
     struct voter *voter = asked->voter;
-    (void)voter_yield(voter); /* false: there is nothing to wait for */
+    (void)yield_to(voter, asked->to); /* false: there is nothing to wait for */
     voter->lead.yield_done = asked->done;
     voter->lead.yield_data = asked->data;
     mem_free(asked);
@@ -281,7 +288,12 @@ static void on_hand_over(struct task *task)
 
 void voter_hand_over(struct voter *voter, void (*done)(void *data), void *data)
 {
+    voter_hand_over_to(voter, 0, done, data);
+}
+
+void voter_hand_over_to(struct voter *voter, uint64_t member_id, void (*done)(void *data), void *data)
+{
     struct hand_over *asked = mem_alloc(sizeof(*asked));
-    *asked = (struct hand_over){ .task.run = on_hand_over, .voter = voter, .done = done, .data = data };
+    *asked = (struct hand_over){ .task.run = on_hand_over, .voter = voter, .to = member_id, .done = done, .data = data };
     executor_post(voter->executor, &asked->task);
 }

@@ -25,6 +25,7 @@
 #include "server/cluster/node_permits.h"
 #include "server/cluster/removed_gateways.h"
 #include "server/cluster/voter_links.h"
+#include "server/cluster/zone_settings.h"
 #include "server/datadir/process_identity.h"
 #include "server/server.h"
 
@@ -68,6 +69,7 @@ struct cluster {
     struct cluster_greeter *greeter;
     struct voter_folders *folders;   /* NULL: --data is the only one */
     struct leader_link *leader_link; /* voters only */
+    struct zone_settings zone_settings; /* likewise; under the guard */
     struct clone_watch *clone_watch; /* likewise */
     struct link_watch *link_watch; /* starts with the greeter */
     atomic_bool is_removed; /* a voter has answered a greeting so */

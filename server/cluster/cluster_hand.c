@@ -84,7 +84,8 @@ void cluster_hand_leader(struct server *server, struct node_id voter, struct rpc
     char version[IDENTITY_TEXT_BYTES];
     unsigned level = 0;
     bool knows = voter_links_program(server, voter, version, &level) && level >= REPAIR_LEVEL;
-    repair_hand_leader(server->cluster->hand->hand, knows ? channel : NULL);
+    const bool works = knows && !server->options.is_witness; /* a witness may be a small computer on a slow link */
+    repair_hand_leader(server->cluster->hand->hand, works ? channel : NULL);
 }
 
 static void stop_there(void *data)

@@ -79,10 +79,18 @@ static void health_take(struct server *server, const struct node_heartbeat_reply
     mem_free(disks);
 }
 
+static enum durability rule_of(const struct node_heartbeat_reply *reply)
+{
+    if (reply->counts_only_disks) {
+        return DURABILITY_DISK;
+    }
+    return reply->counts_zones ? DURABILITY_ZONE : DURABILITY_NODE;
+}
+
 static void map_follow(struct cluster_heartbeat *beat, struct rpc_channel *leader, const struct node_heartbeat_reply *reply)
 {
     struct server *server = beat->server;
-    cluster_map_set_counts_machines(server->map, !reply->counts_only_disks);
+    cluster_map_set_rule(server->map, rule_of(reply));
     cluster_map_set_nodes_read_runs(server->map, reply->nodes_read_runs);
     cluster_map_set_nodes_read_parts(server->map, reply->nodes_read_parts);
     beat->leader = leader;

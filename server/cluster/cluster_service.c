@@ -341,6 +341,7 @@ static enum errc beat(struct server *server, struct rpc_call *call)
     if (call->peer->role == ROLE_GATEWAY && reply->leads) {
         cluster_away_fill(server, call->peer->level, reply);
         reply->counts_only_disks = call->peer->level >= LEVEL_MACHINES && !cluster_map_counts_machines(server->map);
+        reply->counts_zones = call->peer->level >= LEVEL_ZONES && cluster_map_rule(server->map) == DURABILITY_ZONE;
         reply->nodes_read_runs = call->peer->level >= LEVEL_RUNS && voter_level(server->voter) >= LEVEL_RUNS;
         reply->nodes_read_parts = call->peer->level >= LEVEL_CELL_PARTS && voter_level(server->voter) >= LEVEL_CELL_PARTS;
         reply->has_questions = server->surveys != NULL && survey_desk_has_questions(server->surveys, call->peer->node);

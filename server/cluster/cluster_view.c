@@ -2,6 +2,9 @@
 
 #include "common/base/mem.h"
 #include "common/base/storage_class.h"
+#include "server/cluster/durability_rule.h"
+#include "server/cluster/machine_json.h"
+#include "server/cluster/machine_scheme.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -89,6 +92,7 @@ static enum errc process_parse(json_t *json, struct view_process *process, struc
     }
     process->role = roles[role_index];
     process->is_running = is_running;
+    process->is_of_witness = json_is_true(json_object_get(json, "witness"));
     process->is_in_maintenance = strcmp(state, "maintenance") == 0;
     return process->role == ROLE_METADATA ? voter_parse(json, process, e) : intent_parse(json, process, e);
 }
@@ -151,6 +155,8 @@ static enum errc summary_parse(json_t *json, struct cluster_view *view, struct e
     view->needs_salvage = needs_salvage;
     view->is_forked = is_forked;
     view->shares_filesystem = json_is_true(json_object_get(json, "shares_filesystem"));
+    view->has_zone_rule = member_is(json, "durability_rule", DURABILITY_RULE_ZONE);
+    view->scheme_survives_zone = member_flag(json, "scheme_survives_zone");
     view->level = level > 0 ? (unsigned)level : 0;
     view->scheme_survives_machine = survives;
     return ERRC_OK;
@@ -272,12 +278,54 @@ unsigned view_staying_count(const struct cluster_view *view)
     return count;
 }
 
+bool view_machine_is_witness(const struct view_machine *machine)
+{
+    const struct view_process *storage = view_machine_process(machine, ROLE_STORAGE_NODE);
+    return storage != NULL && storage->is_of_witness;
+}
+
+unsigned view_witness_count(const struct cluster_view *view)
+{
+    unsigned count = 0;
+    FOR_EACH_OF (machine, view->machines, view->machine_count) {
+        count += view_machine_stays(machine) && view_machine_is_witness(machine);
+    }
+    return count;
+}
+
 unsigned machine_voter_target(unsigned machine_count)
 {
     if (machine_count >= 5) {
         return 5;
     }
     return machine_count < 3 ? machine_count : 3;
+}
+
+/* How many of the machines that stay could vote, with at most so many in each zone. */
+static unsigned voter_places(const struct cluster_view *view, unsigned per_zone)
+{
+    unsigned places = 0;
+    FOR_EACH_OF (machine, view->machines, view->machine_count) {
+        if (!view_machine_stays(machine)) {
+            continue;
+        }
+        const char *zone = view_machine_process(machine, ROLE_STORAGE_NODE)->zone;
+        unsigned earlier_count = 0;
+        for (const struct view_machine *earlier = view->machines; earlier < machine; earlier++) {
+            earlier_count += view_machine_stays(earlier) && strcmp(view_machine_process(earlier, ROLE_STORAGE_NODE)->zone, zone) == 0;
+        }
+        places += earlier_count < per_zone;
+    }
+    return places;
+}
+
+struct voter_quota view_voter_quota(const struct cluster_view *view, unsigned machine_count)
+{
+    const unsigned target = machine_voter_target(machine_count);
+    if ((!view->has_zone_rule && view_witness_count(view) == 0) || voter_places(view, 1) < RULE_ZONES_MIN) {
+        return (struct voter_quota){ target, target };
+    }
+    return voter_places(view, 2) >= 5 ? (struct voter_quota){ 5, 2 } : (struct voter_quota){ 3, 1 };
 }
 
 bool view_id_is_removed(const struct cluster_view *view, struct node_id id)

@@ -23,6 +23,7 @@ struct view_process {
     enum cluster_role role;
     const char *name, *zone, *address; /* the name is its machine's */
     bool is_running, is_in_maintenance;
+    bool is_of_witness;
     bool votes, leads;          /* only a metadata node */
     bool is_stalled;            /* likewise: it answers, but stores nothing */
     bool is_salvaged;           /* likewise: it has another history, which the salvage has read */
@@ -55,6 +56,7 @@ struct cluster_view {
     bool is_forked; /* a leader of 0.10.0 leaves it out, like is_salvaged, is_stalled and is_slow */
     unsigned level; /* likewise: then 0 */
     bool shares_filesystem; /* likewise */
+    bool has_zone_rule, scheme_survives_zone; /* likewise */
     struct view_machine *machines;
     struct node_id *removed;
     size_t machine_count, removed_count;
@@ -76,8 +78,16 @@ bool view_machine_runs(const struct view_machine *machine, enum cluster_role rol
 /* It has a storage node, and is not being removed. */
 bool view_machine_stays(const struct view_machine *machine);
 unsigned view_staying_count(const struct cluster_view *view);
+bool view_machine_is_witness(const struct view_machine *machine); /* it may be NULL */
+unsigned view_witness_count(const struct cluster_view *view);     /* of those that stay */
 /* Three, or five from five machines on. Both of two machines vote, so that neither holds the only copy of a write. */
 unsigned machine_voter_target(unsigned machine_count);
+/* How many voters there should be, and how many of them one zone may have. */
+struct voter_quota {
+    unsigned target, per_zone;
+};
+/* With three zones or more, no zone gets half of the voters if the rule is that for zones, or if there is a witness. */
+struct voter_quota view_voter_quota(const struct cluster_view *view, unsigned machine_count);
 bool view_id_is_removed(const struct cluster_view *view, struct node_id id);
 /* Whether a storage node is known to hold nothing. Restored metadata does not know that until the salvage has looked. */
 bool view_storage_is_empty(const struct cluster_view *view, const struct view_process *storage);

@@ -7,6 +7,9 @@
 #include "features/service/cluster_duty.h"
 #include "server/cluster/cluster.h"
 
+#include <stdio.h>
+#include <sys/param.h>
+
 #define SECOND_NS      UINT64_C(1000000000)
 #define TICK_MS        400
 #define QUIET_TICKS    3     /* between two probes while all is well */
@@ -14,6 +17,12 @@
 #define QUEUE_US       60000 /* more than a delayed acknowledgement takes */
 #define FIRST_PAUSE_NS (30 * SECOND_NS)
 #define PAUSE_NS_MAX   (7680 * SECOND_NS)
+
+#define WITNESS_TICKS       2  /* for which a voter must have been well before a witness hands over to it */
+#define ZONE_TICKS          25 /* the same for another leader, which can afford to wait out a link that flaps */
+#define RANK_FIRST_PAUSE_NS (5 * SECOND_NS)
+#define RANK_PAUSE_NS_MAX   (320 * SECOND_NS)
+#define RANK_CALM_NS        (60 * SECOND_NS) /* after a pause, from which the next one is short again */
 
 struct peer_probe {
     struct node_id node;
@@ -30,6 +39,10 @@ struct leader_link {
     struct peer_probe probes[CLUSTER_VOTERS_MAX];
     unsigned tick_count, bad_ticks;
     uint64_t pause_ns, paused_until_ns;
+
+    uint64_t successor; /* the member of a higher rank that has been well for successor_ticks; 0: none */
+    unsigned successor_ticks;
+    uint64_t rank_pause_ns, rank_paused_until_ns;
 };
 
 /* The round trip is the kernel's, so a busy processor is not taken for a busy link. */
@@ -110,6 +123,61 @@ static void pause_begin(struct leader_link *link, uint64_t now_ns)
     link->paused_until_ns = now_ns + link->pause_ns;
 }
 
+static bool link_is_bad(const struct leader_link *link, struct node_id node)
+{
+    for (unsigned i = 0; i < CLUSTER_VOTERS_MAX; i++) {
+        if (node_id_equal(link->probes[i].node, node)) {
+            return probe_is_bad(&link->probes[i]);
+        }
+    }
+    return false;
+}
+
+/* The working member of the highest rank, if that is higher than this voter's. Otherwise 0. */
+static uint64_t successor_find(const struct leader_link *link)
+{
+    struct server *server = link->server;
+    const struct zone_settings settings = zone_settings_known(server);
+    struct voter_place place = { .is_witness = server->options.is_witness };
+    (void)snprintf(place.zone, sizeof(place.zone), "%s", server->options.zone);
+    enum leader_rank best_rank = leader_rank_of(&place, settings.leader_zone);
+    if (best_rank == RANK_OF_CHOICE) {
+        return 0;
+    }
+    struct voter_status status;
+    voter_status(server->voter, &status);
+    uint64_t best = 0;
+    for (const struct voter_member_status *member = status.members; member < status.members + status.member_count; member++) {
+        struct node_id node;
+        const bool is_well = !member->self && member->votes && member->condition == VOTER_WORKING &&
+                             id_from_hex(member->node, strlen(member->node), node.bytes) && !link_is_bad(link, node);
+        if (is_well && voter_links_place(server, node, &place) && leader_rank_of(&place, settings.leader_zone) > best_rank) {
+            best_rank = leader_rank_of(&place, settings.leader_zone);
+            best = member->id;
+        }
+    }
+    return best;
+}
+
+/* A successor that cannot keep the lead returns it again and again, and each time clients wait. So the pauses grow. */
+static bool rank_follow(struct leader_link *link, uint64_t now_ns)
+{
+    const uint64_t successor = voter_leads(link->server->voter) ? successor_find(link) : 0;
+    link->successor_ticks = successor != 0 && successor == link->successor ? link->successor_ticks + 1 : 0;
+    link->successor = successor;
+    if (link->successor_ticks < (link->server->options.is_witness ? WITNESS_TICKS : ZONE_TICKS) || now_ns < link->rank_paused_until_ns) {
+        return false;
+    }
+    const bool is_repeated = link->rank_pause_ns > 0 && now_ns < link->rank_paused_until_ns + RANK_CALM_NS;
+    link->rank_pause_ns = is_repeated ? MIN(2 * link->rank_pause_ns, RANK_PAUSE_NS_MAX) : RANK_FIRST_PAUSE_NS;
+    link->rank_paused_until_ns = now_ns + link->rank_pause_ns;
+    link->successor_ticks = 0;
+    LOG_INFO(log_event("leader_moves"),
+             log_text("reason", link->server->options.is_witness ? "this voter is a witness" : "the leader should be in another zone"));
+    voter_hand_over_to(link->server->voter, successor, on_handed_over, link);
+    return true;
+}
+
 static void link_check(struct cluster_duty *duty)
 {
     struct leader_link *link = container_of(duty, struct leader_link, duty);
@@ -117,7 +185,9 @@ static void link_check(struct cluster_duty *duty)
     const bool is_bad = voter_leads(link->server->voter) && now_ns >= link->paused_until_ns && all_links_are_bad(link);
     link->bad_ticks = is_bad ? link->bad_ticks + 1 : 0;
     if (link->bad_ticks < BAD_TICKS) {
-        cluster_duty_sleep(duty, TICK_MS);
+        if (!rank_follow(link, now_ns)) {
+            cluster_duty_sleep(duty, TICK_MS);
+        }
         return;
     }
     LOG_WARN(log_event("leader_link_bad"), log_text("reason", "leadership is being transferred to another voter"));

@@ -1,5 +1,5 @@
 /*
- * leader_link - a leader whose own network link is bad hands leadership to another voter.
+ * leader_link - a leader hands over if its own network link is bad, or if a voter of a higher rank (leader_rank.h) is well.
  *
  * Raft's heartbeats are small, so they pass a link that is congested or drops large frames, while every request of the cluster waits for
  * that link. The leader therefore probes the other voters. If the links to all of them are bad, the fault is at its end.

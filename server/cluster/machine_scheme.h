@@ -6,6 +6,8 @@
 
 #include <jansson.h>
 
+#define RULE_ZONES_MIN 3 /* with fewer, the loss of one would stop all writes under the rule for zones */
+
 /* `layout` has an array for each machine, with the sizes of its disks in bytes. */
 
 /* It survives the loss of any one of two or more machines. From five on, it still does after the largest has been removed. */

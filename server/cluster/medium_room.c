@@ -1,6 +1,9 @@
 #include "server/cluster/medium_room.h"
 
 #include "common/base/mem.h"
+#include "server/cluster/machine_scheme.h"
+
+#include <sys/param.h>
 
 struct room {
     struct layout_disk *disks;
@@ -13,27 +16,31 @@ struct domains {
     unsigned shards; /* that they hold with at most m in each */
 };
 
-static bool disk_stays(const struct meta_cluster_reply *map, const struct meta_disk *disk)
+enum failed_disks { FAILED_ARE_GONE, FAILED_ARE_REPLACED };
+
+static bool disk_stays(const struct meta_cluster_reply *map, const struct meta_disk *disk, enum failed_disks failed)
 {
     const struct meta_node *node = meta_cluster_node(map, disk->node);
-    return disk->state == META_DISK_IN && (node == NULL || node->state == META_NODE_IN || node->state == META_NODE_MAINTENANCE);
+    const bool counts = disk->state == META_DISK_IN || (disk->state == META_DISK_OUT && failed == FAILED_ARE_REPLACED);
+    return counts && (node == NULL || node->state == META_NODE_IN || node->state == META_NODE_MAINTENANCE);
 }
 
 unsigned medium_room_disks(const struct meta_cluster_reply *map, uint8_t medium)
 {
     unsigned count = 0;
     for (uint32_t i = 0; i < map->disk_count; i++) {
-        count += medium_fits(medium, map->disks[i].medium) && disk_stays(map, &map->disks[i]);
+        count += medium_fits(medium, map->disks[i].medium) && disk_stays(map, &map->disks[i], FAILED_ARE_GONE);
     }
     return count;
 }
 
-static struct room room_of(const struct meta_cluster_reply *map)
+/* `without` may be NULL. */
+static struct room room_of(const struct meta_cluster_reply *map, const struct meta_node *without, enum failed_disks failed)
 {
     struct room room = { mem_zalloc(map->disk_count * sizeof(*room.disks)), mem_zalloc(map->disk_count * sizeof(*room.places)), 0 };
     for (uint32_t i = 0; i < map->disk_count; i++) {
         const struct meta_disk *disk = &map->disks[i];
-        if (disk_stays(map, disk)) {
+        if (disk_stays(map, disk, failed) && (without == NULL || !node_id_equal(disk->node, without->id))) {
             room.disks[room.count++] =
                 (struct layout_disk){ .node = disk->node, .zone = disk->zone, .rack = disk->rack, .medium = disk->medium };
         }
@@ -82,7 +89,7 @@ enum errc medium_room_check(const struct meta_cluster_reply *map, struct layout_
         return error_set(e, ERRC_CONFLICT, "%u+%u needs %u %s disks, and the store has %u: see 'cairn disk list' and 'cairn disk medium'",
                          class.k, class.m, class.k + class.m, medium_name(class.medium), count);
     }
-    const struct room room = room_of(map);
+    const struct room room = room_of(map, NULL, FAILED_ARE_GONE);
     enum errc rc = ERRC_OK;
     for (unsigned level = 0; level < SPREAD_LEVELS && rc == ERRC_OK && !may_crowd; level++) {
         rc = level_check(&room, level, class, e);
@@ -95,7 +102,7 @@ enum errc medium_room_check(const struct meta_cluster_reply *map, struct layout_
 bool medium_room_best_scheme(const struct meta_cluster_reply *map, uint8_t medium, struct layout_class *ret)
 {
     const struct layout_class schemes[] = { { 4, 2, medium }, { 3, 2, medium }, { 2, 2, medium }, { 2, 1, medium }, { 1, 1, medium } };
-    const struct room room = room_of(map);
+    const struct room room = room_of(map, NULL, FAILED_ARE_GONE);
     bool is_found = false;
     for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]) && !is_found; i++) {
         *ret = schemes[i];
@@ -104,4 +111,24 @@ bool medium_room_best_scheme(const struct meta_cluster_reply *map, uint8_t mediu
     mem_free(room.disks);
     mem_free(room.places);
     return is_found;
+}
+
+bool medium_room_survives_zone(const struct meta_cluster_reply *map, struct layout_class class, const struct meta_node *without)
+{
+    const struct room room = room_of(map, without, FAILED_ARE_REPLACED);
+    const struct domains zones = domains_count(&room, SPREAD_ZONE, class.medium, class.m);
+    mem_free(room.disks);
+    mem_free(room.places);
+    return zones.count >= RULE_ZONES_MIN && zones.shards >= (unsigned)class.k + class.m;
+}
+
+bool medium_room_zone_scheme(const struct meta_cluster_reply *map, struct layout_class class, struct layout_class *ret)
+{
+    *ret = class;
+    for (ret->k = (uint8_t)MIN(class.k, 2 * class.m); ret->k > 0; ret->k--) {
+        if (medium_room_survives_zone(map, *ret, NULL)) {
+            return true;
+        }
+    }
+    return false;
 }

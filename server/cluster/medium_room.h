@@ -14,5 +14,12 @@ unsigned medium_room_disks(const struct meta_cluster_reply *map, uint8_t medium)
 MUST_CHECK enum errc medium_room_check(const struct meta_cluster_reply *map, struct layout_class class, bool may_crowd, struct error *e);
 /* The widest of 4+2, 3+2, 2+2, 2+1 and 1+1 that survives the loss of any one storage node. False if fewer than two nodes have disks. */
 bool medium_room_best_scheme(const struct meta_cluster_reply *map, uint8_t medium, struct layout_class *ret);
+/*
+ * Whether the class fits into three or more zones with at most m shards in each. `without` is a node to leave out, or NULL. Failed disks
+ * count, because their remedy is a new disk and not another scheme.
+ */
+bool medium_room_survives_zone(const struct meta_cluster_reply *map, struct layout_class class, const struct meta_node *without);
+/* A narrower scheme for which that holds. It keeps the parity, since `cairn bucket upgrade` never removes any. False: there is none. */
+bool medium_room_zone_scheme(const struct meta_cluster_reply *map, struct layout_class class, struct layout_class *ret);
 
 #endif

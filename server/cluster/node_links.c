@@ -5,6 +5,7 @@
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/roles/server_disks.h"
+#include "server/cluster/safety/machine_count.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -52,11 +53,12 @@ static struct cluster_peer *peer_at(struct server *server, const struct meta_nod
 }
 
 /* The node is reached where the map has it. */
-static void peer_follow(struct server *server, const struct meta_node *node)
+static void peer_follow(struct server *server, const struct meta_node *node, bool has_zones)
 {
     struct cluster_peer *peer = peer_at(server, node, true);
     peer->current = true;
     cluster_map_set_node(server->map, node->id, rpc_client_channel(peer->client));
+    cluster_map_set_node_near(server->map, node->id, has_zones && node->zone.len > 0 && slice_equal_str(node->zone, server->options.zone));
 }
 
 const char *cluster_peer_address(const struct cluster *cluster, struct node_id node)
@@ -132,10 +134,11 @@ void cluster_nodes_take(void *data, const struct meta_cluster_reply *map)
     (void)pthread_mutex_lock(&cluster->guard);
     bool newest = map->revision >= cluster->nodes.revision;
     cluster->nodes.revision = newest ? map->revision : cluster->nodes.revision;
+    const bool has_zones = machines_have_zones(map);
     unsigned storage_count = 0;
     for (uint32_t i = 0; newest && i < map->node_count; i++) {
         if (map->nodes[i].role == ROLE_STORAGE_NODE && map->nodes[i].state != META_NODE_REMOVED_FOR_EVER) {
-            peer_follow(server, &map->nodes[i]);
+            peer_follow(server, &map->nodes[i], has_zones);
             storage_count++;
         }
     }

@@ -217,9 +217,25 @@ static void zones_note(struct server *server, const struct meta_cluster_reply *m
         struct voter_link *link = link_find(cluster, map->nodes[i].id);
         if (link != NULL) {
             atomic_store(&link->reach.is_near, map->nodes[i].zone.len > 0 && slice_equal_str(map->nodes[i].zone, server->options.zone));
+            (void)snprintf(link->place.zone, sizeof(link->place.zone), "%.*s", (int)map->nodes[i].zone.len,
+                           map->nodes[i].zone.len > 0 ? (const char *)map->nodes[i].zone.data : "");
+            link->place.is_witness = meta_node_is_witness(&map->nodes[i]);
+            link->has_place = true;
         }
     }
     (void)pthread_mutex_unlock(&cluster->guard);
+}
+
+bool voter_links_place(struct server *server, struct node_id node, struct voter_place *ret_place)
+{
+    (void)pthread_mutex_lock(&server->cluster->guard);
+    const struct voter_link *link = link_find(server->cluster, node);
+    const bool is_known = link != NULL && link->has_place;
+    if (is_known) {
+        *ret_place = link->place;
+    }
+    (void)pthread_mutex_unlock(&server->cluster->guard);
+    return is_known;
 }
 
 void voter_links_map(struct server *server, const struct meta_cluster_reply *map, bool all)

@@ -10,6 +10,7 @@
 #include "common/base/env.h"
 #include "common/messages/cluster_messages.h"
 #include "gateway/data/metadata_client.h"
+#include "server/cluster/leader_rank.h"
 #include "server/datadir/process_identity.h"
 
 struct cluster;
@@ -25,6 +26,8 @@ struct voter_link {
     uint16_t level;
     char address[CLUSTER_ADDRESS_BYTES_MAX + 1];
     struct metadata_reach reach;
+    struct voter_place place;
+    bool has_place; /* a map has listed it */
     struct rpc_client *client;
 };
 
@@ -52,6 +55,8 @@ void voter_links_map(struct server *server, const struct meta_cluster_reply *map
 void voter_links_read(struct server *server);
 /* What program runs there; level 0: it is not connected now. False: no voter that is known. */
 bool voter_links_program(struct server *server, struct node_id node, char ret_version[IDENTITY_TEXT_BYTES], unsigned *ret_level);
+/* False: no map has listed that voter yet. */
+bool voter_links_place(struct server *server, struct node_id node, struct voter_place *ret_place);
 /* The others as last known; at most CLUSTER_VOTERS_MAX. Channels live as long as the process. */
 unsigned voter_links_list(struct server *server, struct metadata_voter ret_voters[CLUSTER_VOTERS_MAX]);
 /* Of the node with that id in hex; NULL: not known. */

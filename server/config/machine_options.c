@@ -13,7 +13,7 @@ bool machine_option_is_given(const struct server_options *options, const char *n
 
 static enum errc single_server_check(const struct server_options *options, struct error *e)
 {
-    static const char *const names[] = { "metadata-dir", "init", "name", "zone" };
+    static const char *const names[] = { "metadata-dir", "init", "name", "zone", "witness" };
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if (machine_option_is_given(options, names[i])) {
             return error_set(e, ERRC_INVALID, "--%s requires --cluster", names[i]);

@@ -67,7 +67,7 @@ struct server_options {
     const char *cluster; /* NULL: not given */
     const char *metadata_dirs[SERVER_METADATA_DIRS_MAX];
     unsigned metadata_dir_count;
-    bool inits_cluster, allows_system_disk;
+    bool inits_cluster, allows_system_disk, is_witness;
     struct machine_list *machines;   /* owned; NULL: it is a single server */
     struct supervision *supervision; /* set in the machine's role processes */
     /* of the roles of a cluster */

@@ -1,6 +1,7 @@
 #include "server/config/supervision.h"
 
 #include "common/io/own_ports.h"
+#include "common/messages/metadata_messages.h"
 #include "server/config/machine_list.h"
 
 #include <errno.h>
@@ -69,7 +70,7 @@ enum errc supervision_inherit(struct supervision **ret_supervision, struct error
 static void dirs_apply(const struct supervision *supervision, struct server_options *options)
 {
     options->dir_count = 0;
-    if (supervision->command != SERVER_STORAGE_NODE && !supervision->converts_server) {
+    if (options->is_witness || (supervision->command != SERVER_STORAGE_NODE && !supervision->converts_server)) {
         return;
     }
     options->from = supervision->converts_server ? supervision->dirs[0] : NULL;
@@ -99,6 +100,7 @@ void supervision_apply(struct supervision *supervision, struct server_options *o
     options->command = supervision->command;
     options->name = supervision->name;
     options->zone = supervision->zone;
+    options->rack = options->is_witness ? META_WITNESS_RACK : "";
     options->data = supervision->data[0] != '\0' ? supervision->data : NULL;
     options->token = supervision->token[0] != '\0' ? supervision->token : NULL;
     options->listen = supervision->listen;

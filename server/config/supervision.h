@@ -50,7 +50,7 @@ struct supervision {
     struct server_address join[SERVER_JOIN_MAX];
     unsigned join_count;
     uint8_t erasure_k, erasure_m; /* of a new cluster */
-    bool converts_server;
+    bool converts_server, starts_with_zone_rule;
     uint64_t epoch;                                                             /* the machine's */
     char certificate_pem[SUPERVISION_PEM_BYTES], ca_pem[SUPERVISION_PEM_BYTES]; /* of a storage node that only serves a restore */
 

@@ -69,10 +69,12 @@ static bool identity_parse(json_t *json, struct machine_record *record)
 {
     const char *cluster = "", *machine = "", *name = "", *zone = "";
     json_int_t serial = 0, epoch = 0;
-    if (json_unpack(json, "{s:s,s:s,s:s,s:I,s?s,s?I}", "cluster", &cluster, "machine", &machine, "name", &name, "serial", &serial, "zone",
-                    &zone, "epoch", &epoch) != 0) {
+    int is_witness = 0;
+    if (json_unpack(json, "{s:s,s:s,s:s,s:I,s?s,s?I,s?b}", "cluster", &cluster, "machine", &machine, "name", &name, "serial", &serial,
+                    "zone", &zone, "epoch", &epoch, "witness", &is_witness) != 0) {
         return false;
     }
+    record->is_witness = is_witness;
     record->serial = (uint64_t)serial;
     record->epoch = (uint64_t)epoch;
     return hex_take(cluster, record->cluster.bytes, ID_BYTES) && hex_take(machine, record->machine.bytes, ID_BYTES) &&
@@ -199,6 +201,9 @@ static json_t *record_json(const struct machine_record *record)
                   record->is_forming, "alone", record->is_alone, "wish", unless_empty(record->wish), "voter", unless_empty(record->voter),
                   "shares", unless_empty(record->shares), "dealt_for", (json_int_t)record->dealt_for);
     lists_add(record, json);
+    if (record->is_witness) {
+        (void)json_object_set_new(json, "witness", json_true());
+    }
     if (record->interim_machines > 0) {
         json_t *erasure = json_sprintf("%u+%u", record->interim_scheme.k, record->interim_scheme.m);
         (void)json_object_set_new(json, "interim_scheme", json_pack("{s:o,s:i}", "erasure", erasure, "machines", record->interim_machines));

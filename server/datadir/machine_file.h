@@ -32,7 +32,7 @@ struct machine_record {
     char name[CLUSTER_NAME_BYTES_MAX + 1], zone[CLUSTER_NAME_BYTES_MAX + 1];
     uint64_t serial, epoch;
     enum machine_founding founding;
-    bool is_forming, is_alone;
+    bool is_forming, is_alone, is_witness;
 
     char wish[MACHINE_WISH_BYTES]; /* the scheme option that was last applied */
     struct scheme interim_scheme;  /* chosen for few machines, and again when more have joined */

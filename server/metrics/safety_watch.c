@@ -138,6 +138,10 @@ void safety_watch_write(struct safety_watch *watch, struct enc *out)
         return;
     }
     links_write(out, &found.report.links);
+    metric_text_single(out, "cairn_zones_offline", "gauge", "Zones whose storage nodes are all offline. Only at the leader.",
+                       found.report.offline_zone_count);
+    metric_text_single(out, "cairn_witnesses_offline", "gauge", "Witnesses that are offline. Only at the leader.",
+                       found.report.offline_witness_count);
     if (found.census.age == CENSUS_MISSING) {
         return;
     }
@@ -145,7 +149,7 @@ void safety_watch_write(struct safety_watch *watch, struct enc *out)
                        "Disks, machines or zones that can fail now without a loss of data, or of service. Only at the leader.");
     tolerance_write(out, "data", found.report.data);
     tolerance_write(out, "service", found.report.service);
-    metric_text_single(out, "cairn_stripes_crowded", "gauge", "Stripes with too many shards on one storage node. Only at the leader.",
+    metric_text_single(out, "cairn_stripes_crowded", "gauge", "Stripes with too many shards on one node or zone. Only at the leader.",
                        found.census.strength.stripes_crowded);
     metric_text_single(out, "cairn_stripes_narrow", "gauge", "Safe stripes that stay narrower than their class. Only at the leader.",
                        found.census.strength.stripes_narrow);

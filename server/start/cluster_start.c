@@ -7,6 +7,7 @@
 #include "common/io/log.h"
 #include "common/rpc/rpc_schema.h"
 #include "features/identity/store/users_lookup.h"
+#include "gateway/data/cluster_map_durability.h"
 #include "server/admin/admin_forward.h"
 #include "server/admin/cluster/admin_storage.h"
 #include "server/cluster/clone_watch.h"
@@ -16,6 +17,7 @@
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/cluster_level.h"
 #include "server/cluster/damage_report.h"
+#include "server/cluster/durability_rule.h"
 #include "server/cluster/gateway_readiness.h"
 #include "server/cluster/history_witness.h"
 #include "server/cluster/keys/process_keys.h"
@@ -212,6 +214,7 @@ static enum errc step_map(struct server *server, struct error *e)
                                                .on_gone_back = cluster_nodes_rewind,
                                                .on_nodes_data = server };
     server->map = server->context.map = cluster_map_create(&config);
+    cluster_map_set_rule(server->map, DURABILITY_ZONE); /* until the cluster's own is known */
     bool changed; /* never: no role of a cluster can ask for a code */
     enum errc rc = server_class_settle(server, &changed, e);
     return rc == ERRC_OK ? server_map_await(server, e) : rc;
@@ -258,9 +261,13 @@ static enum errc step_voter_register(struct server *server, struct error *e)
     struct meta_command command = { .type = META_CMD_NODE_PUT };
     struct meta_node *node = &command.node_put.node;
     META_CALL(call);
-    *node = (struct meta_node){ .id = identity->node, .role = ROLE_METADATA, .state = META_NODE_IN,
-                                .address = slice_str(identity->address), .name = slice_str(identity->name),
-                                .zone = slice_str(server->options.zone) };
+    *node = (struct meta_node){ .id = identity->node,
+                                .role = ROLE_METADATA,
+                                .state = META_NODE_IN,
+                                .address = slice_str(identity->address),
+                                .name = slice_str(identity->name),
+                                .zone = slice_str(server->options.zone),
+                                .rack = slice_str(server->options.rack) };
     char *request = NULL; /* from the key, because the certificate may be renewed at any time */
     enum errc rc = certificate_request_create(server->cluster->key_pem, identity->node, &request, e);
     rc = rc == ERRC_OK ? certificate_request_key_hash(request, node->key_hash, e) : rc;
@@ -314,6 +321,9 @@ static enum errc step_init_voter(struct server *server, struct error *e)
     rc = rc == ERRC_OK ? server_class_record(server, e) : rc;
     if (rc == ERRC_OK) {
         rc = compat_mode_initialize(server, e);
+    }
+    if (rc == ERRC_OK && server->options.supervision != NULL && server->options.supervision->starts_with_zone_rule) {
+        rc = durability_rule_write(server, DURABILITY_ZONE, e);
     }
     rc = rc == ERRC_OK ? step_voter_register(server, e) : rc;
     return rc == ERRC_OK ? process_identity_save(server, &server->cluster->identity, e) : rc;

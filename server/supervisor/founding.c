@@ -64,7 +64,7 @@ static void credentials_create(struct supervisor *supervisor)
     mem_wipe(&credentials, sizeof(credentials));
 }
 
-enum errc founding_create(struct supervisor *supervisor, const json_t *layout, struct scheme scheme, struct error *e)
+enum errc founding_create(struct supervisor *supervisor, const json_t *layout, const struct entry_plan *plan, struct error *e)
 {
     if (attempt_discard(supervisor, e) != ERRC_OK) {
         return e->code;
@@ -76,7 +76,7 @@ enum errc founding_create(struct supervisor *supervisor, const json_t *layout, s
     record->is_alone = supervisor->options->machines->count == 1;
     scheme_choice_wish(supervisor->options, record->wish);
     if (machine_dirs_enroll(supervisor, e) != ERRC_OK || machine_keys_settle(supervisor, e) != ERRC_OK ||
-        machine_voter_place(supervisor, e) != ERRC_OK || role_run_init(supervisor, scheme, e) != ERRC_OK) {
+        machine_voter_place(supervisor, e) != ERRC_OK || role_run_init(supervisor, plan, e) != ERRC_OK) {
         return e->code;
     }
     return founding_finish(supervisor, layout, e);
@@ -117,7 +117,7 @@ enum errc founding_convert(struct supervisor *supervisor, const json_t *layout, 
         return e->code;
     }
     const bool has_moved = supervisor->facts.dirs[supervisor->state.voter.dir].voter.state == COPY_WHOLE;
-    if (!has_moved && role_run_init(supervisor, (struct scheme){ 0, 0 }, e) != ERRC_OK) {
+    if (!has_moved && role_run_init(supervisor, &(struct entry_plan){ .step = ENTRY_CONVERT }, e) != ERRC_OK) {
         return e->code;
     }
     return founding_finish(supervisor, layout, e);

@@ -4,10 +4,12 @@
 #include "common/base/typed_text.h"
 #include "common/base/wording.h"
 #include "common/io/log.h"
+#include "server/cluster/machine_scheme.h"
 #include "server/console/console_assets.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define PROFILE_ADMINS_MAX 5
 
@@ -35,7 +37,7 @@ static const char *risk_of(const struct cluster_view *view)
     }
     if (view_staying_count(view) == 2) {
         return "With two machines, neither may fail or restart, nor may a disk with their metadata: S3 stops until it is back, or until "
-               "you recover the other machine, which may need the recovery file. Add a third machine.";
+               "you recover the other machine, which may need the recovery file. Add a third machine, or a witness.";
     }
     if (!view->scheme_survives_machine) {
         return "This erasure scheme does not survive the loss of a machine. 'cairn status' suggests one that does.";
@@ -79,6 +81,39 @@ static void profile_command_print(const struct supervisor *supervisor)
     enc_free(&admins);
 }
 
+static double storage_factor(struct scheme scheme)
+{
+    return (double)(scheme.k + scheme.m) / scheme.k;
+}
+
+static void zone_cost_print(const struct cluster_view *view)
+{
+    json_auto_t *layout = view_layout(view);
+    const struct scheme without = machine_scheme_default(layout);
+    (void)printf("  It stores %.3g times the data", storage_factor(view->scheme));
+    if (storage_factor(without) < storage_factor(view->scheme)) {
+        (void)printf(". Without zones, %u+%u would store %.3g times", without.k, without.m, storage_factor(without));
+    }
+    (void)printf(".\n");
+}
+
+static void tolerance_print(const struct cluster_view *view, const char *risk)
+{
+    (void)printf("  New buckets use %u+%u", view->scheme.k, view->scheme.m);
+    if (risk != NULL) {
+        (void)printf(".\n");
+        return;
+    }
+    (void)printf(", which survives the loss of any one %s.\n", view->scheme_survives_zone ? "zone" : "machine");
+    if (view->scheme_survives_zone) {
+        zone_cost_print(view);
+    }
+    json_auto_t *layout = view_layout(view);
+    if (json_array_size(layout) == 2 && MIN(json_array_size(json_array_get(layout, 0)), json_array_size(json_array_get(layout, 1))) < 2) {
+        (void)printf("  A machine with one disk serves reads while the other is offline, but needs a second disk to take writes alone.\n");
+    }
+}
+
 static void headline_print(const struct supervisor *supervisor, const char *risk)
 {
     const struct cluster_view *view = supervisor->view;
@@ -88,10 +123,13 @@ static void headline_print(const struct supervisor *supervisor, const char *risk
         disks += machine->disk_count;
     }
     (void)printf("Cairn %s serves S3 on %s\n", CAIRN_VERSION, url_of(supervisor, supervisor->options->s3_listen).text);
-    (void)printf("  %s, %s, a usable capacity of %s\n", COUNT_OF(view_staying_count(view), "machine"), COUNT_OF(disks, "disk"),
-                 amount_text_size(view->usable_bytes, usable));
-    (void)printf("  New buckets use %u+%u%s.\n", view->scheme.k, view->scheme.m,
-                 risk == NULL ? ", which survives the loss of any one machine" : "");
+    const unsigned witness_count = view_witness_count(view);
+    (void)printf("  %s", COUNT_OF(view_staying_count(view) - witness_count, "machine"));
+    if (witness_count > 0) {
+        (void)printf(" and %s", COUNT_WITH(witness_count, "witness", "witnesses"));
+    }
+    (void)printf(", %s, a usable capacity of %s\n", COUNT_OF(disks, "disk"), amount_text_size(view->usable_bytes, usable));
+    tolerance_print(view, risk);
     if (view->shares_filesystem) {
         (void)printf("  Some disks share a file system: fine for a trial, but they fail together.\n");
     }
@@ -109,7 +147,10 @@ static void facts_print(const struct supervisor *supervisor)
         (void)printf("  web console             %s\n", options->console_url != NULL ? options->console_url : console.text);
     }
     (void)printf("  admin, health, metrics  %s\n", url_of(supervisor, options->admin_listen).text);
-    (void)printf("  machine                 %s\n", supervisor->self->name);
+    (void)printf("  machine                 %s%s\n", supervisor->self->name, options->is_witness ? ", a witness" : "");
+    if (supervisor->state.record.zone[0] != '\0') {
+        (void)printf("  zone                    %s\n", supervisor->state.record.zone);
+    }
     (void)printf("  region                  %s\n", options->region);
     (void)printf("  access key              %s\n", supervisor->credentials.access_key);
 }
@@ -140,6 +181,8 @@ void machine_banner_print(const struct supervisor *supervisor)
     }
     headline_print(supervisor, risk);
     facts_print(supervisor);
-    profile_command_print(supervisor);
+    if (!supervisor->options->is_witness) { /* clients should use the other machines */
+        profile_command_print(supervisor);
+    }
     (void)fflush(stdout);
 }

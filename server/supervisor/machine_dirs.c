@@ -290,7 +290,7 @@ enum errc machine_dir_format(struct supervisor *supervisor, const struct dir_fac
         return e->code;
     }
     LOG_INFO(log_event("dir_formatted"), log_text("path", dir->path));
-    if (dir->mount.is_on_system_disk) {
+    if (dir->mount.is_on_system_disk && !supervisor->options->is_witness) {
         LOG_WARN(log_event("dir_not_mounted"), log_text("path", dir->path),
                  log_text("note", "if a disk should be mounted there, stop now: it would hide the data that is written from here on"));
     }
@@ -307,6 +307,7 @@ struct machine_record *machine_record_begin(struct supervisor *supervisor)
     env_random(env_real(), record->machine.bytes, ID_BYTES);
     (void)snprintf(record->name, sizeof(record->name), "%s", supervisor->self->name);
     (void)snprintf(record->zone, sizeof(record->zone), "%s", supervisor->options->zone);
+    record->is_witness = supervisor->options->is_witness;
     return record;
 }
 

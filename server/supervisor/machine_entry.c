@@ -76,8 +76,9 @@ static json_t *admission_ask(struct supervisor *supervisor, const struct entry_p
     const struct server_address own = machine_address(supervisor->self->s3, MACHINE_PORT_SUPERVISOR);
     server_address_text(&own, address);
     struct error refusal = ERROR_INIT;
-    json_auto_t *request = json_pack("{s:s,s:s,s:s,s:b}", "op", "join", "name", supervisor->self->name, "address", address,
-                                     "only_as_replacement", plan->only_as_replacement);
+    json_auto_t *request =
+        json_pack("{s:s,s:s,s:s,s:b,s:s,s:b}", "op", "join", "name", supervisor->self->name, "address", address, "only_as_replacement",
+                  plan->only_as_replacement, "zone", supervisor->options->zone, "witness", supervisor->options->is_witness);
     json_auto_t *answer = peer_channel_call(supervisor->tls, &plan->member->address, &supervisor->root_key, request, JOIN_MS, &refusal);
     if (plan->only_as_replacement && !member_flag(answer, "is_replacement")) {
         waiting_say(supervisor, "%s", plan->waiting);
@@ -153,7 +154,7 @@ static enum errc entry_try(struct entry *entry, struct error *e)
     stage_announce(entry, STAGE_FOUNDING);
     ports_release(entry);
     json_auto_t *layout = entry_layout(&supervisor->hello, plan.step == ENTRY_FOUND ? &others : NULL);
-    return plan.step == ENTRY_FOUND ? founding_create(supervisor, layout, plan.scheme, e) : founding_convert(supervisor, layout, e);
+    return plan.step == ENTRY_FOUND ? founding_create(supervisor, layout, &plan, e) : founding_convert(supervisor, layout, e);
 }
 
 enum errc machine_entry_run(struct supervisor *supervisor, struct error *e)

@@ -258,8 +258,8 @@ static void disk_key_update(struct supervisor *supervisor, bool is_needed)
     record->key_disk = (struct disk_id){ { 0 } };
     FOR_EACH_OF (dir, supervisor->facts.dirs, supervisor->facts.disk_count) {
         if (is_needed && dir->kind == DATA_DIR_KNOWN) {
-            record->key_disk = dir->disk;
-            id_hex(dir->disk.bytes, key.name);
+            memcpy(record->key_disk.bytes, record->is_witness ? supervisor->facts.storage_id.bytes : dir->disk.bytes, ID_BYTES);
+            id_hex(record->key_disk.bytes, key.name);
             machine_keys_derive(supervisor, &key);
         }
     }

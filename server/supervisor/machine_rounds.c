@@ -48,7 +48,7 @@ static void storage_observe(struct supervisor *supervisor)
     const struct role_facts *storage = &facts->roles[CHILD_STORAGE];
     facts->storage_is_outdated = supervision_serves_restore(supervisor->roles.of[CHILD_STORAGE].shared);
     facts->storage_is_stuck = false;
-    for (unsigned i = 0; i < facts->disk_count && storage->is_running; i++) {
+    for (unsigned i = 0; i < facts->disk_count && storage->is_running && !supervisor->options->is_witness; i++) {
         const bool is_left_out = supervisor->slots[i].is_left_out, hangs = dir_hangs(&facts->dirs[i]);
         facts->storage_is_outdated |= is_left_out && !hangs;
         facts->storage_is_stuck |= !is_left_out && hangs && !storage->is_ready;

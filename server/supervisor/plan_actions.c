@@ -76,7 +76,7 @@ static bool role_begin(struct supervisor *supervisor, enum child_role role)
     if (role == CHILD_GATEWAY) {
         waiting_end(supervisor); /* the page has its port */
     }
-    if (role == CHILD_STORAGE) {
+    if (role == CHILD_STORAGE && !supervisor->options->is_witness) { /* that of a witness locks no directory */
         machine_dirs_release(supervisor);
     }
     role_launch(supervisor, role);

@@ -161,7 +161,7 @@ enum errc role_launch_for_restore(struct supervisor *supervisor, const struct re
     return e->code;
 }
 
-enum errc role_run_init(struct supervisor *supervisor, struct scheme scheme, struct error *e)
+enum errc role_run_init(struct supervisor *supervisor, const struct entry_plan *plan, struct error *e)
 {
     struct role_process *process = &supervisor->roles.of[CHILD_VOTER];
     struct supervision *shared = NULL;
@@ -171,9 +171,10 @@ enum errc role_run_init(struct supervisor *supervisor, struct scheme scheme, str
     }
     shared_fill(supervisor, CHILD_VOTER, shared);
     shared->command = SERVER_CLUSTER_INIT;
-    shared->converts_server = scheme.k == 0;
-    shared->erasure_k = scheme.k;
-    shared->erasure_m = scheme.m;
+    shared->converts_server = plan->step == ENTRY_CONVERT;
+    shared->starts_with_zone_rule = plan->has_zone_rule;
+    shared->erasure_k = plan->scheme.k;
+    shared->erasure_m = plan->scheme.m;
     role_start(&supervisor->roles, CHILD_VOTER, shared, fd);
     while (process->pid != 0) {
         supervisor_pause(supervisor, SUPERVISOR_WAIT_MS);

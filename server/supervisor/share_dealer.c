@@ -140,6 +140,9 @@ void share_dealer_follow(struct supervisor *supervisor)
         FOR_EACH_OF (disk, machine->disks, machine->disk_count) {
             disks ^= id_checksum(disk->id.bytes);
         }
+        if (view_machine_is_witness(machine)) { /* its disk has a share too */
+            disks ^= crc32c(view_machine_process(machine, ROLE_STORAGE_NODE)->id.bytes, ID_BYTES);
+        }
         if (view_machine_runs(machine, ROLE_STORAGE_NODE)) {
             running ^= id_checksum(view_machine_process(machine, ROLE_STORAGE_NODE)->id.bytes);
         }

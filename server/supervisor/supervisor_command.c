@@ -64,11 +64,17 @@ static enum errc record_check(const struct supervisor *supervisor, struct error 
 {
     const struct server_options *options = supervisor->options;
     const struct machine_record *record = &supervisor->state.record;
+    if (entry_witness_check(&supervisor->facts, record, e) != ERRC_OK) {
+        return e->code;
+    }
     if (entry_is_needed(record)) {
         return cluster_id_is_zero(supervisor->facts.cluster) ? minio_restrictions_check(e) : ERRC_OK;
     }
     if (options->inits_cluster) {
         return error_set(e, ERRC_INVALID, "the directories already belong to a cluster: start it without --init");
+    }
+    if (options->zone[0] != '\0' && record->zone[0] == '\0') {
+        return error_set(e, ERRC_INVALID, "this machine joined without a zone. To give it one, remove the machine and add it again");
     }
     if (options->zone[0] != '\0' && strcmp(record->zone, options->zone) != 0) {
         return error_set(e, ERRC_INVALID, "this machine joined in the zone '%s'. To change that, remove the machine and add it again",

@@ -9,6 +9,7 @@
 #include "common/io/log.h"
 #include "features/identity/store/users_change.h"
 #include "features/service/default_scheme.h"
+#include "gateway/data/cluster_map_durability.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/class_medium.h"
 #include "server/admin/cluster/tier_forget.h"
@@ -135,8 +136,15 @@ static unsigned class_read(const struct admin_query *query, const struct storage
 static unsigned class_prepare(const struct admin_query *query, const struct meta_cluster_reply *map, struct layout_class class,
                               struct error *e)
 {
-    if (medium_room_check(map, class, json_is_true(json_object_get(query->body, "force")), e) != ERRC_OK) {
+    const bool is_forced = json_is_true(json_object_get(query->body, "force"));
+    if (medium_room_check(map, class, is_forced, e) != ERRC_OK) {
         return 409;
+    }
+    if (!is_forced && cluster_map_rule(query->server->map) == DURABILITY_ZONE && !medium_room_survives_zone(map, class, NULL)) {
+        return identity_fail(e, 409,
+                             "the durability rule is 'zone', and %u+%u cannot survive the loss of a zone with these disks: choose a "
+                             "narrower scheme, or accept the risk with --force",
+                             class.k, class.m);
     }
     const unsigned width = (unsigned)class.k + class.m, count = medium_room_disks(map, MEDIUM_ANY);
     if (count < width && json_object_get(query->body, "erasure") != NULL) {

@@ -31,7 +31,8 @@ json_t *admin_node_json(struct server *server, const struct meta_node *node)
     (void)json_object_set_new(json, "state", json_string(states[node->state <= META_NODE_REMOVED_FOR_EVER ? node->state : 0]));
     (void)json_object_set_new(json, "address", text_json(node->address));
     (void)json_object_set_new(json, "zone", text_json(node->zone));
-    (void)json_object_set_new(json, "rack", text_json(node->rack));
+    (void)json_object_set_new(json, "rack", meta_node_is_witness(node) ? json_string("") : text_json(node->rack));
+    (void)json_object_set_new(json, "witness", json_boolean(meta_node_is_witness(node)));
     cluster_program_json(server, node->id, json);
     (void)json_object_set_new(json, "heartbeat_age_seconds",
                               self                   ? json_integer(0)

@@ -109,6 +109,9 @@ static unsigned known_fill(struct server *server, const struct meta_cluster_repl
 static unsigned disk_open(struct server *server, const struct meta_cluster_reply *map, const struct meta_node *node,
                           struct slice path, bool takes, struct meta_disk *ret_disk, struct error *e)
 {
+    if (meta_node_is_witness(node)) {
+        return server_fail(e, 409, "the machine is a witness, which stores no shards");
+    }
     json_t *answer = NULL;
     json_t *body = json_pack("{s:s%,s:[]}", "path", (const char *)path.data, path.len, "known");
     unsigned status = known_fill(server, map, node, body, e);

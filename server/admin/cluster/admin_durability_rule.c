@@ -1,8 +1,10 @@
 /* `cairn durability rule`: shows and changes which loss a write must survive. */
 #include "common/base/level.h"
-#include "gateway/data/cluster_map_durability.h"
 #include "server/admin/admin_api.h"
+#include "server/cluster/class_codes.h"
 #include "server/cluster/durability_rule.h"
+#include "server/cluster/medium_room.h"
+#include "server/cluster/safety/metadata_tolerance.h"
 #include "server/cluster/voter_links.h"
 #include "server/server.h"
 
@@ -10,11 +12,11 @@
 
 unsigned admin_durability_rule(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    META_CALL(call);
-    if (meta_call_setting(&query->server->context, &call, META_SETTING_DURABILITY_RULE, e) != ERRC_OK) {
+    enum durability rule;
+    if (durability_rule_read(query->server, &rule, e) != ERRC_OK) {
         return 503;
     }
-    *ret_json = json_pack("{s:s}", "rule", durability_rule_name(durability_rule_counts_machines(&call.op.setting)));
+    *ret_json = json_pack("{s:s}", "rule", durability_rule_name(rule));
     return 200;
 }
 
@@ -33,12 +35,58 @@ static bool has_older_voter(struct server *server)
     return false;
 }
 
+static unsigned zone_schemes_check(struct server *server, const struct meta_cluster_reply *map, struct error *e)
+{
+    struct code_set codes;
+    if (class_codes_in_use(server, &codes, e) != ERRC_OK) {
+        return 503;
+    }
+    for (const struct layout_class *code = codes.at; code < codes.at + codes.count; code++) {
+        struct layout_class safe;
+        if (medium_room_survives_zone(map, *code, NULL)) {
+            continue;
+        }
+        if (!medium_room_zone_scheme(map, *code, &safe)) {
+            return server_fail(e, 409, "the rule needs disks in three zones: see 'cairn zone list'");
+        }
+        (void)error_set(e, ERRC_CONFLICT,
+                        "the scheme %u+%u is in use, and cannot survive the loss of a zone with these disks. %u+%u can: switch to it with "
+                        "'cairn class set' and 'cairn bucket upgrade'",
+                        code->k, code->m, safe.k, safe.m);
+        return 409;
+    }
+    return 200;
+}
+
+/* The supervisors of `cairn server --cluster` move the voters themselves once the rule is set. */
+static unsigned zone_rule_check(struct server *server, struct error *e)
+{
+    if (voter_level(server->voter) < LEVEL_ZONES) {
+        return server_fail(e, 409, "not all processes are upgraded: see 'cairn node list'");
+    }
+    META_CALL(call);
+    if (meta_call_map(&server->context, &call, e) != ERRC_OK) {
+        return 503;
+    }
+    const unsigned status = zone_schemes_check(server, &call.op.cluster, e);
+    if (status != 200 || server->options.supervision != NULL) {
+        return status;
+    }
+    struct voter_status voter;
+    voter_status(server->voter, &voter);
+    if (metadata_tolerance_of_voters(&voter, &call.op.cluster, (struct key_shares){ .threshold = 0 }).whole_quorum.zones < 1) {
+        return server_fail(e, 409, "one zone has half of the voters or more: run them in three zones, and start each with its --zone");
+    }
+    return 200;
+}
+
 unsigned admin_durability_rule_set(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
     struct server *server = query->server;
-    const char *rule = json_string_value(json_object_get(query->body, "rule"));
-    if (rule == NULL || (strcmp(rule, DURABILITY_RULE_MACHINE) != 0 && strcmp(rule, META_DURABILITY_RULE_DISK) != 0)) {
-        return server_fail(e, 400, "specify the rule: machine or disk");
+    const char *name = json_string_value(json_object_get(query->body, "rule"));
+    const enum durability rule = durability_rule_named(name != NULL ? slice_str(name) : SLICE_EMPTY);
+    if (name == NULL || strcmp(name, durability_rule_name(rule)) != 0) {
+        return server_fail(e, 400, "specify the rule: zone, machine or disk");
     }
     if (server->cluster == NULL) {
         return server_fail(e, 409, "the rule is only for clusters: a single server has all its disks in one machine");
@@ -46,9 +94,9 @@ unsigned admin_durability_rule_set(const struct admin_query *query, json_t **ret
     if (has_older_voter(server)) {
         return server_fail(e, 409, "not all voters are upgraded: see 'cairn node list'");
     }
-    if (meta_setting_write(&server->context, META_SETTING_DURABILITY_RULE, slice_str(rule), e) != ERRC_OK) {
-        return 503;
+    const unsigned status = rule == DURABILITY_ZONE ? zone_rule_check(server, e) : 200;
+    if (status != 200) {
+        return status;
     }
-    cluster_map_set_counts_machines(server->map, strcmp(rule, DURABILITY_RULE_MACHINE) == 0);
-    return admin_durability_rule(query, ret_json, e);
+    return durability_rule_write(server, rule, e) == ERRC_OK ? admin_durability_rule(query, ret_json, e) : 503;
 }

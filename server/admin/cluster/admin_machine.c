@@ -1,4 +1,4 @@
-/* The routes of `cairn machine`: list, ok-to-stop, replace and remove. */
+/* The routes of `cairn machine`: list, ok-to-stop, replace and remove. A zone's ok-to-stop is that of all its machines. */
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_routes.h"
 #include "server/admin/cluster/admin_node.h"
@@ -15,6 +15,7 @@ struct machine_request {
     const struct admin_query *query;
     const struct meta_cluster_reply *map;
     const char *name;
+    bool is_zone; /* the name is a zone's, and there is no machine */
     json_t *view, *machine;
     const struct meta_node *storage; /* NULL: the machine has none */
     bool is_dry_run, is_forced;
@@ -42,13 +43,31 @@ unsigned admin_machines(const struct admin_query *query, json_t **ret_json, stru
     return *ret_json != NULL ? 200 : 503;
 }
 
-static unsigned action_run(const struct admin_query *query, const char *name, machine_action *action, json_t **ret_json, struct error *e)
+static bool is_meant(const struct machine_request *request, const json_t *machine)
+{
+    return request->is_zone ? member_is(machine, "zone", request->name) : machine == request->machine;
+}
+
+static bool names_any(const struct machine_request *request)
+{
+    FOR_EACH_IN (machine, request->view, "machines") {
+        if (is_meant(request, machine)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `kind` is "machine" or "zone". */
+static unsigned action_run(const struct admin_query *query, const char *kind, const char *name, machine_action *action, json_t **ret_json,
+                           struct error *e)
 {
     if (query->server->cluster == NULL) {
         return single_server_refuse(e);
     }
     if (name[0] == '\0') {
-        return server_fail(e, 400, "specify the machine's name");
+        (void)error_set(e, ERRC_INVALID, "specify the %s's name", kind);
+        return 400;
     }
     META_CALL(call);
     cluster_map_begin(query->server);
@@ -60,17 +79,20 @@ static unsigned action_run(const struct admin_query *query, const char *name, ma
         .query = query,
         .map = &call.op.cluster,
         .name = name,
+        .is_zone = strcmp(kind, "zone") == 0,
         .view = view,
-        .machine = machine_named(view, name),
         .is_dry_run = member_flag(query->body, "dry_run"),
         .is_forced = member_flag(query->body, "force"),
         .subject = { query->server, &call.op.cluster, view, name },
     };
-    if (request.machine == NULL) {
-        (void)error_set(e, ERRC_NOT_FOUND, "no machine is called '%s': see 'cairn machine list'", name);
+    if (!request.is_zone) {
+        request.machine = machine_named(view, name);
+        request.storage = machine_subject_storage(&request.subject);
+    }
+    if (!names_any(&request)) {
+        (void)error_set(e, ERRC_NOT_FOUND, "no %s is called '%s': see 'cairn %s list'", kind, name, kind);
         return 404;
     }
-    request.storage = machine_subject_storage(&request.subject);
     return action(&request, ret_json, e);
 }
 
@@ -135,7 +157,7 @@ static void voter_reasons_add(const struct machine_request *request, json_t *rea
     FOR_EACH_IN (machine, request->view, "machines") {
         FOR_EACH_IN (process, machine, "processes") {
             voters += member_flag(process, "votes");
-            if (!member_flag(process, "votes") || machine == request->machine) {
+            if (!member_flag(process, "votes") || is_meant(request, machine)) {
                 continue;
             }
             if (member_is(process, "condition", "working")) {
@@ -155,16 +177,17 @@ static void voter_reasons_add(const struct machine_request *request, json_t *rea
 
 static void gateway_reasons_add(const struct machine_request *request, json_t *reasons)
 {
-    unsigned gateways_left = 0;
+    unsigned gateways_left = 0, gateways_stopped = 0;
     FOR_EACH_IN (machine, request->view, "machines") {
-        gateways_left += machine != request->machine && machine_role_runs(machine, "gateway");
+        gateways_left += !is_meant(request, machine) && machine_role_runs(machine, "gateway");
+        gateways_stopped += is_meant(request, machine) && machine_role_runs(machine, "gateway");
         const bool is_between =
             machine_stays(machine) && machine_role_runs(machine, "storage-node") && !machine_role_runs(machine, "gateway");
-        if (is_between && machine != request->machine && member_flag(request->view, "supervised")) {
+        if (is_between && !is_meant(request, machine) && member_flag(request->view, "supervised")) {
             (void)json_array_append_new(reasons, json_sprintf("%s is starting or stopping", member_text(machine, "name")));
         }
     }
-    if (gateways_left == 0 && machine_role_runs(request->machine, "gateway")) {
+    if (gateways_left == 0 && gateways_stopped > 0) {
         (void)json_array_append_new(reasons, json_string("no other machine serves S3"));
     }
 }
@@ -172,8 +195,9 @@ static void gateway_reasons_add(const struct machine_request *request, json_t *r
 static enum errc storage_reasons_add(const struct machine_request *request, json_t *reasons, struct error *e)
 {
     struct server *server = request->query->server;
+    const struct node_choice choice = { request->storage, request->is_zone ? request->name : NULL };
     struct disk_holdings held;
-    if (admin_node_holdings(server, request->map, request->storage->id, &held, e) != ERRC_OK) {
+    if (admin_nodes_holdings(server, request->map, &choice, &held, e) != ERRC_OK) {
         return e->code;
     }
     if (held.unsafe > 0) {
@@ -181,8 +205,11 @@ static enum errc storage_reasons_add(const struct machine_request *request, json
                                     json_sprintf("%llu extents could not be read: see 'cairn status'", (unsigned long long)held.unsafe));
     }
     struct error refusal = ERROR_INIT;
-    if (admin_node_writes_continue(server, request->map, request->storage, &refusal) != 200) {
+    if (admin_node_writes_continue(server, request->map, &choice, &refusal) != 200) {
         (void)json_array_append_new(reasons, json_string(refusal.text));
+    } else if (machine_count_of(server, request->map, MEDIUM_ANY, NULL).disks_with_space >= 2 &&
+               machine_count_of(server, request->map, MEDIUM_ANY, &choice).disks_with_space < 2) {
+        (void)json_array_append_new(reasons, json_string("writes would be refused, because they need two disks that have space"));
     }
     return ERRC_OK;
 }
@@ -196,7 +223,7 @@ static unsigned stop_judge(const struct machine_request *request, json_t **ret_j
     json_auto_t *reasons = json_array();
     voter_reasons_add(request, reasons);
     gateway_reasons_add(request, reasons);
-    if (request->storage != NULL && storage_reasons_add(request, reasons, e) != ERRC_OK) {
+    if ((request->is_zone || request->storage != NULL) && storage_reasons_add(request, reasons, e) != ERRC_OK) {
         return 503;
     }
     *ret_json = json_pack("{s:s,s:b,s:O}", "name", request->name, "ok", json_array_size(reasons) == 0, "reasons", reasons);
@@ -205,7 +232,12 @@ static unsigned stop_judge(const struct machine_request *request, json_t **ret_j
 
 unsigned admin_machine_ok_to_stop(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return action_run(query, admin_param_or(query, "name", ""), stop_judge, ret_json, e);
+    return action_run(query, "machine", admin_param_or(query, "name", ""), stop_judge, ret_json, e);
+}
+
+unsigned admin_zone_ok_to_stop(const struct admin_query *query, json_t **ret_json, struct error *e)
+{
+    return action_run(query, "zone", admin_param_or(query, "name", ""), stop_judge, ret_json, e);
 }
 
 /* ---- replace and remove ---- */
@@ -285,7 +317,7 @@ static unsigned replacement_begin(const struct machine_request *request, json_t 
 
 unsigned admin_machine_replace(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return action_run(query, member_text(query->body, "name"), replacement_begin, ret_json, e);
+    return action_run(query, "machine", member_text(query->body, "name"), replacement_begin, ret_json, e);
 }
 
 static unsigned removal_begin(const struct machine_request *request, json_t **ret_json, struct error *e)
@@ -311,5 +343,5 @@ static unsigned removal_begin(const struct machine_request *request, json_t **re
 
 unsigned admin_machine_remove(const struct admin_query *query, json_t **ret_json, struct error *e)
 {
-    return action_run(query, member_text(query->body, "name"), removal_begin, ret_json, e);
+    return action_run(query, "machine", member_text(query->body, "name"), removal_begin, ret_json, e);
 }

@@ -31,11 +31,16 @@ static unsigned disks_of(const struct meta_cluster_reply *map, struct node_id no
     return count;
 }
 
-enum errc admin_node_holdings(struct server *server, const struct meta_cluster_reply *map, struct node_id node, struct disk_holdings *ret,
-                              struct error *e)
+enum errc admin_nodes_holdings(struct server *server, const struct meta_cluster_reply *map, const struct node_choice *choice,
+                               struct disk_holdings *ret, struct error *e)
 {
     DISK_IDS(disks, map->disk_count);
-    *ret = (struct disk_holdings){ .map = map, .disks = disks, .disk_count = disks_of(map, node, disks) };
+    *ret = (struct disk_holdings){ .map = map, .disks = disks };
+    for (uint32_t i = 0; i < map->node_count; i++) {
+        if (node_is_chosen(choice, &map->nodes[i])) {
+            ret->disk_count += disks_of(map, map->nodes[i].id, disks + ret->disk_count);
+        }
+    }
     const enum errc rc = disk_holdings_count(server, ret, e);
     ret->disks = NULL;
     return rc;
@@ -63,8 +68,27 @@ static uint8_t state_of(const char *text)
 
 /* ---- rules ---- */
 
-/* Writes that must survive a machine need two of them, unless the cluster has only two. */
-unsigned admin_node_writes_continue(struct server *server, const struct meta_cluster_reply *map, const struct meta_node *node,
+/* Writes that must survive a machine need two of them, unless the cluster has only two. Likewise for zones. */
+static unsigned class_writes_continue(struct server *server, const struct meta_cluster_reply *map, struct layout_class code,
+                                      const struct node_choice *choice, struct error *e)
+{
+    const enum durability required = cluster_map_goal(server->map, (struct scheme){ code.k, code.m }, code.medium).required;
+    const struct machine_count now = machine_count_of(server, map, code.medium, NULL),
+                               after = machine_count_of(server, map, code.medium, choice);
+    if (required == DURABILITY_ZONE && now.zones_with_space >= 2 && after.zones_with_space < 2) {
+        return server_fail(e, 409,
+                           "writes would be refused, because only one other zone is in service and has space: bring another back, add "
+                           "space, or accept the risk with 'cairn durability rule machine'");
+    }
+    if (required >= DURABILITY_NODE && now.with_space >= 2 && after.with_space < 2) {
+        return server_fail(e, 409,
+                           "writes would be refused, because only one other machine is in service and has space: bring another back, "
+                           "add space, or accept the risk with 'cairn durability rule disk'");
+    }
+    return 200;
+}
+
+unsigned admin_node_writes_continue(struct server *server, const struct meta_cluster_reply *map, const struct node_choice *choice,
                                     struct error *e)
 {
     struct code_set codes;
@@ -74,16 +98,11 @@ unsigned admin_node_writes_continue(struct server *server, const struct meta_clu
     if (class_codes_in_use(server, &codes, e) != ERRC_OK) {
         return 503;
     }
-    for (const struct layout_class *code = codes.at; code < codes.at + codes.count; code++) {
-        if (cluster_map_goal(server->map, (struct scheme){ code->k, code->m }, code->medium).required >= DURABILITY_NODE &&
-            machine_count_of(server, map, code->medium, NULL).with_space == 2 &&
-            machine_count_of(server, map, code->medium, node).with_space == 1) {
-            return server_fail(e, 409,
-                               "writes would be refused, because only one other machine is in service and has space: bring another back, "
-                               "add space, or accept the risk with 'cairn durability rule disk'");
-        }
+    unsigned status = 200;
+    for (unsigned i = 0; i < codes.count && status == 200; i++) {
+        status = class_writes_continue(server, map, codes.at[i], choice, e);
     }
-    return 200;
+    return status;
 }
 
 /* May the node be in that state? A status of HTTP, 200 if so. */
@@ -109,7 +128,7 @@ static unsigned change_check(struct server *server, const struct disk_holdings *
         return 409;
     }
     if (state == META_NODE_MAINTENANCE) {
-        return admin_node_writes_continue(server, held->map, node, e);
+        return admin_node_writes_continue(server, held->map, &(struct node_choice){ .node = node }, e);
     }
     return state == META_NODE_DRAINING ? places_suffice(server, held, e) : 200;
 }

@@ -102,7 +102,7 @@ static unsigned repair_show(const struct admin_query *query, const struct meta_c
     uint64_t waiting = strength.extents - strength.extents_full;
     json_t *json = json_object();
     (void)json_object_set_new(json, "paused", json_boolean(upkeep.repair_paused || upkeep.awaits_salvage));
-    (void)json_object_set_new(json, "held", json_boolean(server->cluster != NULL && cluster_watch_many_silent(server, map)));
+    (void)json_object_set_new(json, "held", json_boolean(server->cluster != NULL && cluster_watch_holds_repair(server, map)));
     json_number_set(json, "queued_extents", waiting);
     (void)json_object_set_new(json, "eta_seconds", json_eta(waiting, progress.extents_per_second));
     json_number_set(json, "rebuilt_extents", progress.rebuilt_extents);

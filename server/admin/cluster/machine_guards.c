@@ -2,8 +2,10 @@
 
 #include "server/admin/cluster/admin_node.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/durability_rule.h"
 #include "server/cluster/machine_json.h"
 #include "server/cluster/machine_scheme.h"
+#include "server/cluster/medium_room.h"
 
 #include <string.h>
 
@@ -42,6 +44,14 @@ static enum errc tolerance_check(const struct machine_subject *subject, struct e
     struct scheme scheme;
     if (default_scheme_read(&subject->server->context, &scheme, e) != ERRC_OK) {
         return e->code;
+    }
+    const struct layout_class class = { scheme.k, scheme.m, MEDIUM_ANY };
+    if (member_is(subject->view, "durability_rule", DURABILITY_RULE_ZONE) && member_flag(subject->view, "scheme_survives_zone") &&
+        !medium_room_survives_zone(subject->map, class, machine_subject_storage(subject))) {
+        return error_set(
+            e, ERRC_CONFLICT,
+            "the remaining cluster would not survive the loss of a zone: add a machine to this one's zone first, or accept the "
+            "risk with --force");
     }
     json_auto_t *after = json_deep_copy(subject->view);
     (void)json_object_set_new(machine_process(machine_named(after, subject->name), "storage-node"), "intent", json_string("remove"));

@@ -8,8 +8,10 @@
 #include "server/admin/space/capacity.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_level.h"
+#include "server/cluster/durability_rule.h"
 #include "server/cluster/fork_watch.h"
 #include "server/cluster/machine_scheme.h"
+#include "server/cluster/medium_room.h"
 
 #include <string.h>
 
@@ -71,7 +73,7 @@ static enum errc process_add(const struct view_sources *sources, const struct me
         return ERRC_OK;
     }
     struct disk_holdings held;
-    const enum errc rc = admin_node_holdings(sources->server, sources->map, node->id, &held, e);
+    const enum errc rc = admin_nodes_holdings(sources->server, sources->map, &(struct node_choice){ .node = node }, &held, e);
     (void)json_object_set(process, "intent", intent);
     json_number_set(process, "shards", held.shards);
     return rc;
@@ -156,6 +158,10 @@ static void machine_insert(json_t *machines, json_t *machine)
     }
     (void)json_object_update_new(
         machine, json_pack("{s:s,s:s?}", "state", machine_state(machine), "metadata", voter_state(machine_process(machine, "metadata"))));
+    const json_t *storage = machine_process(machine, "storage-node");
+    const json_t *placed = storage != NULL ? storage : json_array_get(json_object_get(machine, "processes"), 0);
+    (void)json_object_update_new(machine,
+                                 json_pack("{s:s,s:b}", "zone", member_text(placed, "zone"), "witness", member_flag(placed, "witness")));
     (void)json_array_insert(machines, at, machine);
 }
 
@@ -189,9 +195,11 @@ static enum errc machines_add(const struct view_sources *sources, json_t *view, 
 json_t *machine_view_make(struct server *server, const struct meta_cluster_reply *map, struct error *e)
 {
     struct scheme scheme;
+    enum durability rule;
     json_auto_t *intents = json_setting_get(&server->context, SETTING_MACHINES, e);
     json_auto_t *restore = intents != NULL ? json_setting_get(&server->context, SETTING_RESTORE, e) : NULL;
-    if (restore == NULL || default_scheme_read(&server->context, &scheme, e) != ERRC_OK) {
+    if (restore == NULL || default_scheme_read(&server->context, &scheme, e) != ERRC_OK ||
+        durability_rule_read(server, &rule, e) != ERRC_OK) {
         return NULL;
     }
     json_auto_t *view =
@@ -216,6 +224,9 @@ json_t *machine_view_make(struct server *server, const struct meta_cluster_reply
     (void)json_object_set(view, "usable_bytes", json_object_get(capacity, "usable_bytes"));
     (void)json_object_set(view, "shares_filesystem", json_object_get(capacity, "shares_filesystem"));
     (void)json_object_set_new(view, "scheme_survives_machine", json_boolean(machine_scheme_survives(layout, scheme)));
+    const bool survives_zone = medium_room_survives_zone(map, (struct layout_class){ scheme.k, scheme.m, MEDIUM_ANY }, NULL);
+    (void)json_object_set_new(view, "scheme_survives_zone", json_boolean(survives_zone));
+    (void)json_object_set_new(view, "durability_rule", json_string(durability_rule_name(rule)));
     (void)json_object_set_new(view, "needs_salvage", json_boolean(member_flag(restore, "needs_salvage")));
     (void)json_object_set_new(view, "forked", json_boolean(sources.history.is_forked));
     return json_incref(view);

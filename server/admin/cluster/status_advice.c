@@ -144,10 +144,10 @@ static void placement_advise(const struct advice *advice)
     const long long crowded = number_of(advice->status, "crowded_stripes"), narrow = number_of(advice->status, "narrow_stripes");
     if (crowded > 0) {
         advise(advice->problems, "stripes_crowded", "cairn disk list",
-               "%s would be lost with one machine, which has too many of the shards. Repair moves them, or rewrites them in a "
+               "%s would be lost with one %s, which has too many of the shards. Repair moves them, or rewrites them in a "
                "narrower scheme on disks with 15%% free. If the number does not fall, bring offline machines back, and add disks to the "
                "fullest machines or delete objects.",
-               COUNT_OF(crowded, "stripe"));
+               COUNT_OF(crowded, "stripe"), strcmp(text_of(advice->status, "durability_rule"), "zone") == 0 ? "zone" : "machine");
     }
     if (narrow > 0) {
         advise(advice->notices, "stripes_narrow", "cairn disk list",
@@ -160,12 +160,15 @@ static void placement_advise(const struct advice *advice)
 static void shortage_advise(const struct advice *advice, const json_t *shortage)
 {
     const long long full = number_of(shortage, "full");
+    const bool is_of_zones = strcmp(text_of(shortage, "domain"), "zone") == 0;
     advise(advice->problems, flag_of(shortage, "is_default") ? "writes_refused" : "class_unwritable",
            full > 0 ? "cairn disk list" : "cairn node list",
-           "Writes that use %s are refused, because they must survive the loss of a machine and only one can take them (%lld full, %lld "
-           "offline or in maintenance). %s, or accept the risk with 'cairn durability rule disk'.",
-           text_of(shortage, "erasure"), full, number_of(shortage, "out_of_service"),
-           full > 0 ? "Delete objects, add disks to a full machine, add a machine" : "Put a machine back in service, add one");
+           "Writes that use %s are refused, because they must survive the loss of a %s and only one can take them (%s%lld full, %lld "
+           "offline or in maintenance). %s, or accept the risk with 'cairn durability rule %s'.",
+           text_of(shortage, "erasure"), is_of_zones ? "zone" : "machine", is_of_zones ? "machines: " : "", full,
+           number_of(shortage, "out_of_service"),
+           full > 0 ? "Delete objects, add disks to a full machine, add a machine" : "Put a machine back in service, add one",
+           is_of_zones ? "machine" : "disk");
 }
 
 static void medium_advise(const struct advice *advice, const json_t *row)

@@ -2,7 +2,6 @@
 #include "common/base/mem.h"
 #include "common/base/wording.h"
 #include "server/admin/cluster/status_advice_parts.h"
-#include "server/cluster/cluster_view.h"
 #include "server/cluster/machine_json.h"
 
 bool status_machine_is_down(const struct advice *advice, const char *name)
@@ -34,10 +33,19 @@ static void offline_advise(const struct advice *advice, const json_t *machine)
     mem_free(command);
 }
 
+static void witness_advise(const struct advice *advice, const char *name)
+{
+    advise(advice->problems, "machine_offline", "cairn machine list",
+           "The witness %s is offline. Start it. If its directory is lost, run 'cairn machine replace %s' and start it with an empty one.",
+           name, name);
+}
+
 static void machine_advise(const struct advice *advice, const json_t *machine)
 {
     const char *name = text_of(machine, "name");
-    if (member_is(machine, "state", "offline")) {
+    if (member_is(machine, "state", "offline") && flag_of(machine, "witness")) {
+        witness_advise(advice, name);
+    } else if (member_is(machine, "state", "offline")) {
         offline_advise(advice, machine);
     } else if (member_is(machine, "state", "replacing")) {
         advise(advice->problems, "machine_replacing", "cairn machine list",
@@ -73,17 +81,17 @@ void status_advice_machines(const struct advice *advice)
             "A copy of %s is running at %s, and is refused. Stop it. To add that machine, give it a name of its own and empty directories.",
             text_of(clone, "name"), text_of(clone, "address"));
     }
-    unsigned machines = 0, voters = 0;
+    const unsigned voters_wanted = (unsigned)number_of(advice->status, "voters_wanted");
+    unsigned voters = 0;
     FOR_EACH_IN (machine, advice->status, "machines") {
         machine_advise(advice, machine);
-        machines += !member_is(machine, "state", "removing");
         voters += flag_of(machine, "votes");
     }
     differences_advise(advice);
-    if (voters < machine_voter_target(machines)) {
+    if (voters < voters_wanted) {
         advise(advice->problems, "voters_missing", "cairn machine list",
                "The metadata has %u of %u voters. They are added automatically; if this lasts, look for cluster_not_changed in the "
                "leader's log.",
-               voters, machine_voter_target(machines));
+               voters, voters_wanted);
     }
 }

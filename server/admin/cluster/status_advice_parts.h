@@ -55,6 +55,8 @@ void status_advice_space(const struct advice *advice);
 void status_advice_parity(const struct advice *advice);
 /* status_advice_links.c */
 void status_advice_links(const struct advice *advice);
+/* status_advice_zones.c. Returns whether it has named a scheme that cannot survive a zone. */
+bool status_advice_zones(const struct advice *advice);
 /* status_advice_tolerance.c. It comes after all problems with disks, voters and links. */
 void status_advice_tolerance(const struct advice *advice);
 bool status_advice_tiers(const struct advice *advice); /* true: some tiered data is lost or damaged */

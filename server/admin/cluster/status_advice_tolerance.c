@@ -112,8 +112,9 @@ static bool hosts_advise(const struct advice *advice)
     const size_t before = json_array_size(advice->notices);
     if (part_is_zero(advice, "whole_quorum", "machines")) {
         advise(advice->notices, NO_MACHINE, growth_command(advice, "cairn token create --role metadata"),
-               "The loss of one machine can stop the cluster, because %s. Run three voters on different machines.",
-               part_is_zero(advice, "whole_quorum", "disks") ? "it has fewer than three voters" : "too many voters share a host");
+               "The loss of one machine can stop the cluster, because %s. Run three voters on different machines%s.",
+               part_is_zero(advice, "whole_quorum", "disks") ? "it has fewer than three voters" : "too many voters share a host",
+               json_array_size(json_object_get(advice->status, "machines")) == 2 ? "; the third can be a witness" : "");
     }
     const long long nodes_per_host = number_of(basis_of(advice), "nodes_per_host");
     if (nodes_per_host > 1) {
@@ -154,8 +155,9 @@ static void cluster_advise(const struct advice *advice)
 {
     const bool tolerates_machine = !is_zero(advice, "service", "machines");
     const bool has_weak_scheme = exemptions_advise(advice, tolerates_machine ? EXEMPT : NO_MACHINE);
+    const bool has_zone_unsafe_scheme = status_advice_zones(advice);
     if (tolerates_machine) {
-        if (flag_of(basis_of(advice), "has_zones") && is_zero(advice, "service", "zones")) {
+        if (!has_zone_unsafe_scheme && flag_of(basis_of(advice), "has_zones") && is_zero(advice, "service", "zones")) {
             zones_advise(advice);
         }
         return;

@@ -4,6 +4,7 @@
 #include "features/service/json_set.h"
 #include "features/service/json_setting.h"
 #include "server/admin/buckets/admin_compat.h"
+#include "server/admin/cluster/admin_zone.h"
 #include "server/admin/cluster/machine_guards.h"
 #include "server/admin/cluster/machine_view.h"
 #include "server/admin/cluster/status_scheme.h"
@@ -12,6 +13,7 @@
 #include "server/cluster/clone_watch.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_limits.h"
+#include "server/cluster/cluster_view.h"
 #include "server/cluster/disks/disk_claims.h"
 #include "server/cluster/fork_watch.h"
 #include "server/cluster/https_expiry.h"
@@ -269,25 +271,30 @@ static json_t *removable_json(const struct machine_subject *subject)
     return json_boolean(machine_guard_removal(subject, false, &refusal) == ERRC_OK);
 }
 
-static json_t *machines_json(struct server *server, const struct meta_cluster_reply *map, struct error *e)
+static enum errc machines_add(struct server *server, const struct meta_cluster_reply *map, json_t *status, struct error *e)
 {
     json_auto_t *view = machine_view_make(server, map, e);
-    if (view == NULL) {
-        return NULL;
+    struct cluster_view *parsed = view != NULL ? cluster_view_parse(view, e) : NULL;
+    if (parsed == NULL) {
+        return e->code;
     }
+    json_number_set(status, "voters_wanted", view_voter_quota(parsed, view_staying_count(parsed)).target);
+    cluster_view_destroy(parsed);
     json_t *rows = json_array();
     FOR_EACH_IN (machine, view, "machines") {
         const json_t *storage = machine_process(machine, "storage-node");
         const struct machine_subject subject = { server, map, view, member_text(machine, "name") };
         if (storage != NULL) {
-            (void)json_array_append_new(rows, json_pack("{s:s,s:s,s:b,s:b,s:O*,s:o*}", "name", member_text(machine, "name"), "state",
+            (void)json_array_append_new(rows, json_pack("{s:s,s:s,s:b,s:s,s:b,s:b,s:O*,s:o*}", "name", member_text(machine, "name"), "zone",
+                                                        member_text(machine, "zone"), "witness", member_flag(machine, "witness"), "state",
                                                         member_text(machine, "state"), "votes",
                                                         member_flag(machine_process(machine, "metadata"), "votes"), "serves_s3",
                                                         machine_role_runs(machine, "gateway"), "shards", json_object_get(storage, "shards"),
                                                         "removable", removable_json(&subject)));
         }
     }
-    return rows;
+    (void)json_object_set_new(status, "machines", rows);
+    return ERRC_OK;
 }
 
 static json_t *ignored_restriction_json(void)
@@ -331,12 +338,13 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
         return e->code;
     }
     (void)json_object_set_new(status, "fork", fork_json(map, &history));
+    if (admin_zones_add(server, map, status, e) != ERRC_OK) {
+        return e->code;
+    }
     if (server->options.supervision != NULL) {
-        json_t *machines = machines_json(server, map, e);
-        if (machines == NULL) {
+        if (machines_add(server, map, status, e) != ERRC_OK) {
             return e->code; /* without them, the status could say ok beside a dead machine */
         }
-        (void)json_object_set_new(status, "machines", machines);
         char difference[SUPERVISION_TEXT_BYTES];
         supervision_text_read(&server->options.supervision->difference, difference);
         (void)json_object_set_new(status, "machines_differ", json_safe_text(slice_str(difference)));

@@ -32,21 +32,6 @@ static json_t *tolerance_json(struct loss_tolerance tolerance)
     return json_pack("{s:i,s:i,s:i}", "disks", tolerance.disks, "machines", tolerance.nodes, "zones", tolerance.zones);
 }
 
-static bool has_several_zones(const struct meta_cluster_reply *map)
-{
-    const struct meta_node *last = NULL;
-    for (uint32_t i = 0; i < map->node_count; i++) {
-        if (!machine_is_storage_node(&map->nodes[i])) {
-            continue;
-        }
-        if (last != NULL && !slice_equal(last->zone, map->nodes[i].zone)) {
-            return true;
-        }
-        last = &map->nodes[i];
-    }
-    return false;
-}
-
 static json_t *basis_json(const struct safety_report *report, const struct stripe_census *census, const struct meta_cluster_reply *map)
 {
     json_t *json = json_object();
@@ -58,7 +43,7 @@ static json_t *basis_json(const struct safety_report *report, const struct strip
     (void)json_object_set_new(json, "key_shares", tolerance_json(report->metadata.key_shares));
     json_number_set(json, "nodes_per_host", report->nodes_per_host);
     json_number_set(json, "disks_per_device", report->disks_per_device);
-    (void)json_object_set_new(json, "has_zones", json_boolean(has_several_zones(map)));
+    (void)json_object_set_new(json, "has_zones", json_boolean(machines_have_zones(map)));
     return json;
 }
 
@@ -111,7 +96,22 @@ static json_t *exemptions_json(struct server *server, const struct meta_cluster_
     return rows;
 }
 
-/* The first scheme that only one machine can take. If none can, the rule is not what refuses the writes. */
+/* Empty unless a scheme could survive the loss of a zone with these disks. */
+static json_t *zone_unsafe_json(const struct meta_cluster_reply *map, const struct code_set *codes)
+{
+    json_t *rows = json_array();
+    for (unsigned i = 0; i < codes->count && machines_have_zones(map); i++) {
+        struct layout_class safe;
+        if (!medium_room_survives_zone(map, codes->at[i], NULL) && medium_room_zone_scheme(map, codes->at[i], &safe)) {
+            json_t *row = code_json(codes->at[i], i == 0);
+            (void)json_object_set_new(row, "safe_erasure", json_sprintf("%u+%u", safe.k, safe.m));
+            (void)json_array_append_new(rows, row);
+        }
+    }
+    return rows;
+}
+
+/* The first scheme that only one machine or zone can take. If none can, the rule is not what refuses the writes. */
 static json_t *shortage_json(struct server *server, const struct meta_cluster_reply *map, const struct code_set *codes)
 {
     for (unsigned i = 0; i < codes->count; i++) {
@@ -119,8 +119,10 @@ static json_t *shortage_json(struct server *server, const struct meta_cluster_re
             continue;
         }
         const struct machine_count machines = machine_count_of(server, map, codes->at[i].medium, NULL);
-        if (machines.with_space == 1) {
+        const bool lacks_zones = goal_of(server, codes->at[i]).required == DURABILITY_ZONE && machines.zones_with_space == 1;
+        if (machines.with_space == 1 || lacks_zones) {
             json_t *json = code_json(codes->at[i], i == 0);
+            (void)json_object_set_new(json, "domain", json_string(lacks_zones ? "zone" : "machine"));
             json_number_set(json, "full", machines.in_service - machines.with_space);
             json_number_set(json, "out_of_service", machines.in_layout - machines.in_service);
             return json;
@@ -134,18 +136,24 @@ static void rule_add(struct server *server, const struct meta_cluster_reply *map
     json_t *shortage = shortage_json(server, map, codes);
     if (json_is_true(json_object_get(shortage, "is_default"))) {
         const bool is_full = json_integer_value(json_object_get(shortage, "full")) > 0;
+        const char *domain = json_string_value(json_object_get(shortage, "domain"));
         (void)json_object_set_new(status, "writes_refused",
-                                  json_string(is_full ? "only one machine in service is not full" : "only one machine is in service"));
+                                  json_sprintf("only one %s %s", domain, is_full ? "in service is not full" : "is in service"));
     }
     (void)json_object_set_new(status, "machine_shortage", shortage);
-    (void)json_object_set_new(status, "durability_rule", json_string(durability_rule_name(cluster_map_counts_machines(server->map))));
+    (void)json_object_set_new(status, "durability_rule", json_string(durability_rule_name(cluster_map_rule(server->map))));
+    (void)json_object_set_new(status, "zone_unsafe_schemes", zone_unsafe_json(map, codes));
     (void)json_object_set_new(status, "exempt_schemes", exemptions_json(server, map, codes));
 }
 
 enum errc status_safety_add(struct server *server, const struct strength *impaired, json_t *status, struct error *e)
 {
     META_CALL(call);
+    enum durability rule;
     enum errc rc = meta_call_map(&server->context, &call, e);
+    if (rc == ERRC_OK) {
+        rc = durability_rule_read(server, &rule, e); /* a new leader's map may not have it yet */
+    }
     if (rc != ERRC_OK) {
         return rc;
     }

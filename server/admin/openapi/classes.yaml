@@ -10,7 +10,7 @@ routes:
       name: string
       erasure?: Scheme
       medium?: enum(hdd, ssd, nvme, any) | null
-      force?: boolean -- Accept a medium with too few failure domains.
+      force?: boolean -- Accept a scheme or medium with too few failure domains.
     returns: LocalClass
     errors:
       409: There are too few writable disks or failure domains, 16 classes exist, or 24 schemes already have placement groups. A new

@@ -48,6 +48,25 @@ routes:
       name: string
       ok: boolean
       reasons: string[]
+  GET zones:
+    summary: Lists a cluster's zones, and shows their settings.
+    returns: ZoneList
+  POST zones:
+    summary: Chooses the leader's zone, or limits the bandwidth of repair.
+    body:
+      leader_zone?: string | null
+      repair_bytes_per_second?: integer | null -- At least 1,048,576.
+    returns: ZoneList
+    errors:
+      409: The zone has no voter that may lead, or the cluster is below format level 13.
+  GET zones/ok-to-stop:
+    summary: Says whether service would continue without a zone.
+    query:
+      name: string
+    returns:
+      name: string
+      ok: boolean
+      reasons: string[]
   POST machines/replace:
     summary: Lets an empty machine replace a lost one. The work continues in the background.
     body:
@@ -81,6 +100,7 @@ types:
   Node:
     id: Id
     name, zone, rack: string
+    witness?: boolean -- Whether it runs on a witness.
     role: Role
     state: NodeState | enum(unknown)
     address: string -- It is empty for a gateway.
@@ -110,6 +130,8 @@ types:
     usable_bytes: integer -- With that scheme, as in `capacity` of the status.
     shares_filesystem?: boolean -- Likewise.
     scheme_survives_machine, needs_salvage: boolean
+    scheme_survives_zone?: boolean -- It is false with fewer than three zones.
+    durability_rule?: DurabilityRule
     forked: boolean -- Whether a rollback of the voters awaits its salvage.
     planning: boolean -- Whether placement groups are about to change.
     epoch, authority_step: integer -- Counters with which machines notice a recovery, and a rotation of the certificate authority.
@@ -118,6 +140,8 @@ types:
     machines: Machine[]
   Machine:
     name: string -- The name that its processes share.
+    zone?: string
+    witness?: boolean -- Whether it only votes. Its storage node has no disks.
     state: MachineState
     metadata: enum(leader, voter, standby) | null
     size_bytes?, free_bytes?: integer -- As in `capacity` of the status, except that the size includes offline disks.
@@ -137,6 +161,19 @@ types:
     salvaged?: boolean -- Only for a metadata node with another history. If it is true, the node can be replaced.
     intent?: enum(replace, remove) -- Only for a departing storage node.
     shards?: integer -- Only for a departing storage node.
+  Zone:
+    name: string -- It is empty for the processes without a zone.
+    nodes, nodes_offline: integer -- Storage nodes, without those of witnesses.
+    witnesses, witnesses_offline: integer
+    voters: integer -- With standbys.
+    leads: boolean
+    offline: boolean -- Whether all its storage nodes are offline, so that their data is not rebuilt automatically.
+    maintenance: boolean -- Whether one of them is in maintenance.
+  ZoneList:
+    zones: Zone[]
+    leader_zone: string | null
+    repair_bytes_per_second: integer | null
+    durability_rule: DurabilityRule
   MachineChange:
     node: Id -- Its storage node.
     name: string

@@ -172,7 +172,7 @@ types:
     eta_seconds: Eta
   Repair:
     paused: boolean -- Whether an operator has paused repair, or a restore awaits its salvage.
-    held: boolean -- Whether at least half of the storage nodes are unreachable. No disk is then marked as failed automatically.
+    held: boolean -- Whether a whole zone or at least half of the storage nodes are unreachable. Their disks are then not marked as failed.
     (include): RepairCounts
     extents_under_way: integer -- It includes moves.
     stripes_by_strength: Strength

@@ -19,7 +19,7 @@ routes:
     body: RuleSetting
     returns: RuleSetting
     errors:
-      409: This is a single server, or a voter runs an older release.
+      409: This is a single server, a process runs an older release, or the layout cannot meet the rule for zones.
   GET storage/status:
     summary: Returns only the counts of `status`. It accepts the storage key.
     returns: StatusCounts
@@ -31,7 +31,7 @@ routes:
 
 types:
   Health: enum(ok, degraded, unreadable data)
-  DurabilityRule: enum(machine, disk)
+  DurabilityRule: enum(zone, machine, disk)
   RuleSetting:
     rule: DurabilityRule
   Advice:
@@ -96,6 +96,13 @@ types:
       (include): SchemeInUse
       reason: enum(no_parity, layout, lone_node)
       safe_erasure: Scheme | null
+    zone_unsafe_schemes?[]:
+      (about): Schemes in use that cannot survive the loss of a zone, although another could.
+      (include): SchemeInUse
+      safe_erasure: Scheme
+    zones?: Zone[] -- Only in a cluster, like the next two.
+    leader_zone?: string | null
+    repair_bytes_per_second?: integer | null
     machine_shortage: MachineShortage | null
     code_unwritable: Scheme | null -- A scheme in use, without a medium, that cannot be written.
     scheme_too_wide: WideScheme | null
@@ -153,10 +160,13 @@ types:
     machines?[]:
       (about): Only with `cairn server --cluster`.
       name: string
+      zone?: string
+      witness?: boolean
       state: MachineState
       votes, serves_s3: boolean
       shards?: integer -- For a machine that is being replaced or removed.
       removable?: boolean -- For an offline machine. Whether `machines/remove` would accept it without `force`.
+    voters_wanted?: integer -- Only with `cairn server --cluster`.
     machines_differ?: string -- Only with `cairn server --cluster`. A sentence about a machine whose keys or clock differ from the
       leader's, or empty.
     machines_with_other_root_keys?: string -- Only with `cairn server --cluster`. The names of the machines whose root keys differ from the
@@ -231,8 +241,9 @@ types:
     medium: Medium | null
     is_default: boolean
   MachineShortage:
-    (about): A scheme that only one machine can take.
+    (about): A scheme that only one machine or zone can take.
     (include): SchemeInUse
+    domain?: enum(machine, zone)
     full, out_of_service: integer -- How many of the other machines are in this state.
   WideScheme:
     (about): There have never been enough disks for the default scheme.

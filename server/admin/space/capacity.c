@@ -1,6 +1,7 @@
 #include "server/admin/space/capacity.h"
 
 #include "common/base/assert.h"
+#include "common/base/digest.h"
 #include "common/base/mem.h"
 #include "common/cluster/placement.h"
 #include "features/service/json_set.h"
@@ -26,6 +27,7 @@ struct filesystem {
 struct measured_disk {
     struct disk_id id;
     struct node_id node;
+    struct slice zone;
     uint64_t total_bytes, free_bytes, used_bytes, dead_bytes; /* of an offline disk, only the first is known */
     uint8_t filesystem[ID_BYTES];
     bool is_online;
@@ -64,7 +66,7 @@ static struct measured_disk disk_of_report(struct server *server, const struct m
 {
     const struct meta_node *node = meta_cluster_node(map, known->node);
     const bool is_leaving = node != NULL && (node->state == META_NODE_DRAINING || node->state == META_NODE_REMOVED_FOR_EVER);
-    struct measured_disk disk = { .id = known->id, .node = known->node, .total_bytes = known->bytes };
+    struct measured_disk disk = { .id = known->id, .node = known->node, .zone = known->zone, .total_bytes = known->bytes };
     disk.is_placed = known->state == META_DISK_IN && !is_leaving && medium_fits(medium, known->medium);
     if (entry == NULL || (entry->state != DISK_ONLINE && entry->state != DISK_FULL) ||
         (server->node == NULL && server_disk_state(server, known->id) == DISK_ABSENT)) {
@@ -125,10 +127,24 @@ static uint64_t object_bytes(struct disk_room *rooms, size_t count, struct layou
     return scheme_room_bytes(rooms, count, k + m, per_node) / (k + m) * k;
 }
 
+/* What may hold at most m shards of a stripe: its node, or its zone under an id of that. */
+static struct node_id domain_of(const struct measured_disk *disk, enum durability level)
+{
+    if (level < DURABILITY_ZONE) {
+        return disk->node;
+    }
+    uint8_t digest[SHA256_BYTES];
+    struct node_id id;
+    sha256_once(disk->zone.data, disk->zone.len, digest);
+    memcpy(id.bytes, digest, ID_BYTES);
+    return id;
+}
+
 static void objects_add(const struct measurement *measurement, struct server *server, struct layout_class code, struct capacity *capacity)
 {
     struct disk_room *whole = mem_alloc((measurement->count + 1) * sizeof(*whole));
     struct disk_room *left = mem_alloc((measurement->count + 1) * sizeof(*left));
+    const struct durability_goal goal = cluster_map_goal(server->map, (struct scheme){ code.k, code.m }, code.medium);
     size_t whole_count = 0, left_count = 0;
     for (const struct measured_disk *disk = measurement->disks; disk < measurement->disks + measurement->count; disk++) {
         const struct filesystem *filesystem = id_table_find(&measurement->filesystems, disk->filesystem);
@@ -136,16 +152,16 @@ static void objects_add(const struct measurement *measurement, struct server *se
         const uint64_t free_bytes = scheme_room_unreserved(disk->total_bytes, disk->free_bytes);
         if (disk->is_placed) {
             whole[whole_count++] =
-                (struct disk_room){ disk->node, scheme_room_unreserved(size_bytes, size_bytes) / filesystem->placed_count };
+                (struct disk_room){ domain_of(disk, goal.kept), scheme_room_unreserved(size_bytes, size_bytes) / filesystem->placed_count };
         }
         if (disk->takes) {
-            left[left_count++] = (struct disk_room){ disk->node, free_bytes / filesystem->taking_count + disk->dead_bytes };
+            left[left_count++] =
+                (struct disk_room){ domain_of(disk, goal.required), free_bytes / filesystem->taking_count + disk->dead_bytes };
         }
     }
     const unsigned width = (unsigned)code.k + code.m;
     const bool spreads = code.m > 0 && place_count(whole, whole_count, code.m) >= width;
-    const bool must_spread =
-        spreads && cluster_map_goal(server->map, (struct scheme){ code.k, code.m }, code.medium).required >= DURABILITY_NODE;
+    const bool must_spread = spreads && goal.required >= DURABILITY_NODE;
     const bool is_refused = server_writes_refused(server, code) != NULL || (must_spread && place_count(left, left_count, 1) < 2);
     capacity->usable_bytes = object_bytes(whole, whole_count, code, spreads ? code.m : width);
     capacity->room_bytes = is_refused ? 0 : object_bytes(left, left_count, code, must_spread ? code.m : width);

@@ -18,7 +18,8 @@ static void members_add(struct speedtest_crew *crew, const struct meta_cluster_r
 {
     for (uint32_t i = 0; i < map->node_count; i++) {
         const struct meta_node *node = &map->nodes[i];
-        if (node->role != role || node->state == META_NODE_REMOVED_FOR_EVER || cluster_node_silent(crew->server, node->id)) {
+        if (node->role != role || node->state == META_NODE_REMOVED_FOR_EVER || meta_node_is_witness(node) ||
+            cluster_node_silent(crew->server, node->id)) {
             continue;
         }
         crew->members[crew->count++] =

@@ -4,6 +4,8 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/safety/machine_count.h"
+#include "server/cluster/safety/zone_census.h"
 #include "server/cluster/stripe_strength.h"
 
 #include <string.h>
@@ -113,13 +115,13 @@ static bool has_spare(struct server *server, const struct meta_cluster_reply *ma
     return true;
 }
 
-bool cluster_watch_many_silent(struct server *server, const struct meta_cluster_reply *map)
+static bool many_are_silent(struct server *server, const struct meta_cluster_reply *map)
 {
     unsigned nodes = 0;
     unsigned silent = 0;
     for (uint32_t i = 0; i < map->node_count; i++) {
         const struct meta_node *node = &map->nodes[i];
-        if (node->role == ROLE_STORAGE_NODE && node->state != META_NODE_REMOVED_FOR_EVER) {
+        if (machine_is_storage_node(node)) {
             nodes++;
             silent += cluster_node_silent(server, node->id) ? 1 : 0;
         }
@@ -127,13 +129,24 @@ bool cluster_watch_many_silent(struct server *server, const struct meta_cluster_
     return silent * 2 >= nodes;
 }
 
-static void held_log(struct server *server)
+bool cluster_watch_holds_repair(struct server *server, const struct meta_cluster_reply *map)
+{
+    bool holds = many_are_silent(server, map);
+    struct zone_census zones = zone_census_take(server, map);
+    for (unsigned i = 0; i < zones.count; i++) {
+        holds = holds || zone_is_offline(server, &zones.rows[i]);
+    }
+    zone_census_free(&zones);
+    return holds;
+}
+
+static void held_log(struct server *server, const char *reason)
 {
     struct cluster *cluster = server->cluster;
     uint64_t now_ns = env_now_ns(server->env);
     if (cluster->watch.logged_ns == 0 || now_ns - cluster->watch.logged_ns >= HELD_LOG_NS) {
         cluster->watch.logged_ns = now_ns;
-        LOG_WARN(log_event("repair_held"), log_text("reason", "at least half of the storage nodes are offline"),
+        LOG_WARN(log_event("repair_held"), log_text("reason", reason),
                  log_text("note", "'cairn repair run' marks their disks as failed anyway"));
     }
 }
@@ -177,9 +190,30 @@ static bool heard_now(struct server *server, struct node_id node)
     return server->cluster == NULL || cluster_heard_age(server, node) < CLUSTER_SILENT_NS;
 }
 
-/* *is_held: this look has found too many nodes silent, so they need not be counted again for each disk. */
+/* What holds repair back. A look finds it out once, and only if some disk is due. */
+struct hold {
+    bool is_known, are_many_silent;
+    struct zone_census zones;
+};
+
+static bool is_held(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk, struct hold *hold)
+{
+    if (!hold->is_known) {
+        *hold = (struct hold){ true, many_are_silent(server, map), zone_census_take(server, map) };
+    }
+    if (hold->are_many_silent) {
+        held_log(server, "at least half of the storage nodes are offline");
+        return true;
+    }
+    if (zone_is_offline(server, zone_census_find(&hold->zones, disk->zone))) {
+        held_log(server, "a whole zone is offline");
+        return true;
+    }
+    return false;
+}
+
 static unsigned disk_watch(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk, bool at_once,
-                           bool *is_held)
+                           struct hold *hold)
 {
     struct cluster_watch_view view = cluster_watch_see(server, map, disk);
     if (!view.away) {
@@ -189,9 +223,7 @@ static unsigned disk_watch(struct server *server, const struct meta_cluster_repl
     if (disk->state != META_DISK_IN || view.maintenance || view.lacks_spare || (!at_once && view.left_s > 0)) {
         return 0;
     }
-    if (!at_once && server->cluster != NULL && (*is_held || cluster_watch_many_silent(server, map))) {
-        *is_held = true;
-        held_log(server);
+    if (!at_once && server->cluster != NULL && is_held(server, map, disk, hold)) {
         return 0;
     }
     return state_change(server, disk, META_DISK_OUT, "disk_given_up");
@@ -200,14 +232,15 @@ static unsigned disk_watch(struct server *server, const struct meta_cluster_repl
 unsigned cluster_watch_disks(struct server *server, const struct meta_cluster_reply *map, bool at_once)
 {
     unsigned changed = 0;
-    bool is_held = false;
+    struct hold hold = { .is_known = false };
     for (uint32_t i = 0; i < map->disk_count; i++) {
         if (map->disks[i].state != META_DISK_REMOVED) {
-            changed += disk_watch(server, map, &map->disks[i], at_once, &is_held);
+            changed += disk_watch(server, map, &map->disks[i], at_once, &hold);
         } else {
             away_forget(watch_of(server), map->disks[i].id);
         }
     }
+    zone_census_free(&hold.zones);
     return changed;
 }
 

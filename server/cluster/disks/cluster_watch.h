@@ -3,8 +3,8 @@
  *
  * A disk that is out of service for --repair-wait (10 minutes), and whose node is not in maintenance, becomes OUT: what it
  * holds is rebuilt elsewhere. It is IN again as soon as it is back. One that is drained stays so: its shards are moved away
- * whether it serves or not. Where half of the storage nodes or more are silent, that is no loss of disks but of power or
- * network, and nothing is given up without the operator's word.
+ * whether it serves or not. Where half of the storage nodes or more are silent, or all of a zone, that is no loss of disks but
+ * of power or network, and nothing is given up without the operator's word.
  * Thread: the holder of topology_lock.
  */
 #ifndef SERVER_CLUSTER_DISKS_CLUSTER_WATCH_H
@@ -44,8 +44,8 @@ struct cluster_watch_view {
 };
 struct cluster_watch_view cluster_watch_see(struct server *server, const struct meta_cluster_reply *map,
                                             const struct meta_disk *disk);
-/* Half of the storage nodes or more are silent: nothing is given up by itself. */
-bool cluster_watch_many_silent(struct server *server, const struct meta_cluster_reply *map);
+/* Half of the storage nodes or more are silent, or a whole zone is: their disks are not given up by themselves. */
+bool cluster_watch_holds_repair(struct server *server, const struct meta_cluster_reply *map);
 /* Looks at every disk of the map; `at_once`: without wait and whatever is silent. Returns how many changed their state. */
 unsigned cluster_watch_disks(struct server *server, const struct meta_cluster_reply *map, bool at_once);
 /*

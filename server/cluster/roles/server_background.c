@@ -11,6 +11,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/cluster_hand.h"
 #include "server/cluster/restore_state.h"
+#include "server/cluster/zone_settings.h"
 #include "server/server.h"
 #include "upkeep/gc_worker.h"
 #include "upkeep/orphan_sweep.h"
@@ -148,6 +149,11 @@ static bool leads(void *data)
     return voter_leads_since(((struct server *)data)->voter, LEADS_AFTER_NS);
 }
 
+static uint64_t repair_limit(void *data)
+{
+    return zone_settings_known(data).repair_bytes_per_second;
+}
+
 static bool stores_marks(void *data)
 {
     const struct server *server = data;
@@ -214,6 +220,7 @@ static void workers_start(struct task *task)
                                                  .may_data = server,
                                                  .crew = server->cluster != NULL ? &crew : NULL,
                                                  .served = server->cluster == NULL ? server_gateway_served : NULL,
+                                                 .limit = server->cluster != NULL ? repair_limit : NULL,
                                                  .on_failed = on_repair_failed,
                                                  .data = background };
     const struct orphan_sweep_config sweep = { .store = &server->store,

@@ -1,5 +1,7 @@
 /*
- *   SLEEPING -> ASKING THE NODE -> METADATA -> RULE -> UPKEEP -> CLASSES -> SCHEME -> SLEEPING  (a stop waits for the question under way)
+ *   SLEEPING -> ASKING THE NODE -> METADATA -> RULE -> ZONES -> UPKEEP -> CLASSES -> SCHEME -> SLEEPING
+ *
+ * A single server skips ZONES. A stop waits for the question under way.
  */
 #include "server/cluster/roles/server_poll.h"
 
@@ -116,14 +118,27 @@ static void on_upkeep(struct meta_op *op)
     setting_ask_next(poll, STORAGE_CLASSES_SETTING, on_classes);
 }
 
-/* The rule comes first, because repair begins with the first answer about upkeep. */
+static void on_zones(struct meta_op *op)
+{
+    struct server_poll *poll = op->data;
+    if (op->status == ERRC_OK) {
+        zone_settings_remember(poll->server, zone_settings_of(&op->setting));
+    }
+    setting_ask_next(poll, UPKEEP_SETTING, on_upkeep);
+}
+
+/* The rule and the zones come first, because repair begins with the first answer about upkeep. */
 static void on_rule(struct meta_op *op)
 {
     struct server_poll *poll = op->data;
     if (op->status == ERRC_OK) {
-        cluster_map_set_counts_machines(poll->server->map, durability_rule_counts_machines(&op->setting));
+        cluster_map_set_rule(poll->server->map, durability_rule_of(&op->setting));
     }
-    setting_ask_next(poll, UPKEEP_SETTING, on_upkeep);
+    if (poll->server->cluster != NULL) {
+        setting_ask_next(poll, ZONES_SETTING, on_zones);
+    } else {
+        setting_ask_next(poll, UPKEEP_SETTING, on_upkeep);
+    }
 }
 
 static void on_meta(struct meta_op *op)

@@ -5,6 +5,7 @@
 #include "server/cluster/safety/machine_count.h"
 #include "server/cluster/safety/tolerance.h"
 #include "server/cluster/safety/write_tolerance.h"
+#include "server/cluster/safety/zone_census.h"
 #include "server/server.h"
 
 #define SAMPLE_GROUPS_MAX 256 /* of a class. One group that accepts writes is enough, so a sample never overstates the service */
@@ -88,6 +89,20 @@ static struct metadata_tolerance metadata_judge(struct server *server, const str
     return metadata_tolerance_of_mirrors(voter, count, online, shares);
 }
 
+static void outages_count(struct server *server, const struct meta_cluster_reply *map, struct safety_report *report)
+{
+    report->offline_zone_count = report->offline_witness_count = 0;
+    if (server->cluster == NULL) {
+        return;
+    }
+    struct zone_census zones = zone_census_take(server, map);
+    for (unsigned i = 0; i < zones.count; i++) {
+        report->offline_zone_count += zone_is_offline(server, &zones.rows[i]);
+        report->offline_witness_count += zones.rows[i].silent_witness_count;
+    }
+    zone_census_free(&zones);
+}
+
 static struct loss_tolerance by_hosts(const struct safety_report *report, struct loss_tolerance by_nodes)
 {
     by_nodes.nodes /= (int)report->nodes_per_host;
@@ -115,6 +130,7 @@ enum errc safety_report_make(struct server *server, const struct meta_cluster_re
     ret->nodes_per_host = machine_most_nodes(map);
     ret->disks_per_device = disk_filesystems_per_device(server, map);
     ret->links = failing_links_find(server, map, NULL);
+    outages_count(server, map, ret);
 
     const struct loss_tolerance metadata = tolerance_min(ret->metadata.copies, ret->metadata.key_shares);
     const struct loss_tolerance changes = tolerance_min(by_hosts(ret, ret->writes), ret->metadata.quorum);

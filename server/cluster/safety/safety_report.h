@@ -26,6 +26,7 @@ struct safety_report {
     struct metadata_tolerance metadata;
     unsigned nodes_per_host, disks_per_device;
     struct failing_links links;
+    unsigned offline_zone_count, offline_witness_count;
     struct code_set codes; /* in use; the default comes first */
 };
 

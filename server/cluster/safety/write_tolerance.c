@@ -5,13 +5,37 @@
 
 #define NARROWEST_SHARDS 2 /* a scheme with parity narrows down to 1+1 */
 
-static uint64_t node_positions(const struct group_site *site, unsigned position)
+/* Those in the same domain as this one. */
+static uint64_t domain_positions(const struct group_site *site, enum spread_level level, unsigned position)
 {
     uint64_t positions = 0;
     for (unsigned i = 0; i < site->disk_count; i++) {
-        positions |= (uint64_t)(site->places[i].domain[SPREAD_NODE] == site->places[position].domain[SPREAD_NODE]) << i;
+        positions |= (uint64_t)(site->places[i].domain[level] == site->places[position].domain[level]) << i;
     }
     return positions;
+}
+
+static int domain_count(const struct group_site *site, enum spread_level level, uint64_t positions)
+{
+    int count = 0;
+    for (; positions != 0; count++) {
+        positions &= ~domain_positions(site, level, (unsigned)__builtin_ctzll(positions));
+    }
+    return count;
+}
+
+/* Two zones must keep a disk each, so writes stop when everything outside one zone is lost. */
+static struct loss_tolerance two_zones_tolerance(const struct group_site *site)
+{
+    struct loss_tolerance tolerance = TOLERANCE_UNLIMITED;
+    for (uint64_t left = site->usable; left != 0;) {
+        const uint64_t of_zone = domain_positions(site, SPREAD_ZONE, (unsigned)__builtin_ctzll(left)), outside = site->usable & ~of_zone;
+        const struct loss_tolerance others = { __builtin_popcountll(outside) - 1, domain_count(site, SPREAD_NODE, outside) - 1,
+                                               domain_count(site, SPREAD_ZONE, outside) - 1 };
+        tolerance = tolerance_min(tolerance, others);
+        left &= ~of_zone;
+    }
+    return tolerance;
 }
 
 /* Two nodes must keep a disk each. The fewest lost disks that prevent this are all those outside the largest node. */
@@ -21,7 +45,7 @@ static struct loss_tolerance two_nodes_tolerance(const struct group_site *site)
     int largest = 0;
     for (uint64_t left = site->usable; left != 0;) {
         const unsigned first = (unsigned)__builtin_ctzll(left);
-        const uint64_t of_node = left & node_positions(site, first);
+        const uint64_t of_node = left & domain_positions(site, SPREAD_NODE, first);
         one_per_node |= UINT64_C(1) << first;
         largest = MAX(largest, __builtin_popcountll(of_node));
         left &= ~of_node;
@@ -37,7 +61,10 @@ struct loss_tolerance write_tolerance_of_service(const struct group_site *site, 
     if (durability_scheme(site->goal.required, site->places, site->usable, class, &scheme) != ERRC_OK) {
         return TOLERANCE_NONE;
     }
-    if (site->goal.required >= DURABILITY_NODE && !may_write_alone) {
+    if (site->goal.required == DURABILITY_ZONE && !may_write_alone) {
+        return two_zones_tolerance(site);
+    }
+    if (site->goal.required == DURABILITY_NODE && !may_write_alone) {
         return two_nodes_tolerance(site);
     }
     return durability_tolerance(site->places, site->usable, class.m > 0 ? NARROWEST_SHARDS : class.k);

@@ -2,6 +2,8 @@
 
 #include "common/base/assert.h"
 #include "common/base/crc32c.h"
+#include "common/base/level.h"
+#include "server/cluster/machine_scheme.h"
 #include "server/supervisor/decisions/disk_plan.h"
 #include "server/supervisor/decisions/scheme_choice.h"
 
@@ -34,6 +36,24 @@ bool entry_is_needed(const struct machine_record *record)
     return !machine_record_exists(record) || record->founding != FOUNDING_NONE;
 }
 
+enum errc entry_witness_check(const struct machine_facts *facts, const struct machine_record *record, struct error *e)
+{
+    const bool is_witness = facts->options->is_witness;
+    if (!is_witness && record->is_witness && !entry_is_needed(record)) {
+        return error_set(e, ERRC_INVALID,
+                         "this machine joined as a witness: start it with --witness. To store shards here, remove it and add it again");
+    }
+    const bool has_other_store = !cluster_id_is_zero(facts->cluster) && !record->is_witness && record->founding != FOUNDING_FROM_EMPTY;
+    FOR_EACH_OF (dir, facts->dirs, is_witness ? facts->disk_count : 0) {
+        if (dir->has_shards || (has_other_store && dir->kind == DATA_DIR_KNOWN)) {
+            return error_set(e, ERRC_INVALID,
+                             "'%s' is a disk for shards, which a witness would not serve: omit --witness, or give it an empty directory",
+                             dir->path);
+        }
+    }
+    return ERRC_OK;
+}
+
 uint32_t entry_disks_checksum(const struct machine_facts *facts)
 {
     uint32_t checksum = 0;
@@ -64,8 +84,10 @@ void entry_hello_update(const struct machine_facts *facts, const struct machine_
 {
     hello->stage = stage_of(facts, record);
     hello->cluster = facts->cluster;
-    hello->disk_count = facts->disk_count;
-    for (unsigned i = 0; i < facts->disk_count; i++) {
+    hello->zone = entry_is_needed(record) ? facts->options->zone : record->zone;
+    hello->is_witness = facts->options->is_witness;
+    hello->disk_count = hello->is_witness ? 0 : facts->disk_count;
+    for (unsigned i = 0; i < hello->disk_count; i++) {
         hello->disk_bytes[i] = facts->dirs[i].total_bytes;
     }
 }
@@ -80,13 +102,62 @@ bool entry_would_found(const struct peer_hello *own, const struct peer_survey *o
     return !peer_hello_has_cluster(own);
 }
 
-static void layout_add(json_t *layout, const struct peer_hello *hello)
+static json_t *disk_sizes(const struct peer_hello *hello)
 {
     json_t *sizes = json_array();
     FOR_EACH_OF (bytes, hello->disk_bytes, hello->disk_count) {
         (void)json_array_append_new(sizes, json_integer((json_int_t)*bytes));
     }
-    (void)json_array_append_new(layout, sizes);
+    return sizes;
+}
+
+static void layout_add(json_t *layout, const struct peer_hello *hello)
+{
+    if (!hello->is_witness) {
+        (void)json_array_append_new(layout, disk_sizes(hello));
+    }
+}
+
+static bool has_zone(const struct peer_hello *hello)
+{
+    return hello->zone != NULL && hello->zone[0] != '\0';
+}
+
+/* False: it has no zone. */
+static bool zone_add(json_t *layout, json_t *by_zone, const struct peer_hello *hello)
+{
+    if (!has_zone(hello) || hello->is_witness) {
+        return has_zone(hello);
+    }
+    json_auto_t *sizes = disk_sizes(hello);
+    if (json_array_extend(json_object_get(by_zone, hello->zone), sizes) != 0) {
+        (void)json_object_set(by_zone, hello->zone, sizes);
+        (void)json_array_append(layout, sizes);
+    }
+    return true;
+}
+
+/* A layout in which each zone counts as one machine. NULL: there are too few zones, or some machine has not named one. */
+static json_t *zone_layout(const struct entry *entry, const struct peer_hello *left_out)
+{
+    json_auto_t *layout = json_array(), *by_zone = json_object();
+    bool is_whole = entry->own == left_out || zone_add(layout, by_zone, entry->own);
+    FOR_EACH_OF (reply, entry->others->replies, entry->others->count) {
+        is_whole = is_whole && (&reply->hello == left_out || zone_add(layout, by_zone, &reply->hello));
+    }
+    return is_whole && json_array_size(layout) >= RULE_ZONES_MIN ? json_incref(layout) : NULL;
+}
+
+/* So that a machine can be removed, or rebuilt within its zone. */
+static struct scheme zone_scheme_narrow(const struct entry *entry, struct scheme scheme)
+{
+    for (unsigned i = 0; i <= entry->others->count; i++) {
+        json_auto_t *rest = zone_layout(entry, i < entry->others->count ? &entry->others->replies[i].hello : entry->own);
+        if (rest != NULL) {
+            scheme = scheme_choice_narrow(entry->facts->options, scheme, rest);
+        }
+    }
+    return scheme;
 }
 
 json_t *entry_layout(const struct peer_hello *own, const struct peer_survey *others)
@@ -109,6 +180,9 @@ static void settings_check(const struct peer_hello *own, struct peer_reply *repl
     peer_reply_check_clock(reply);
     if (reply->is_usable && reply->hello.has_key_file && !own->has_key_file) {
         peer_reply_reject(reply, "it has --master-key-file: give this machine one too, or its disks would reveal the cluster's secrets");
+    }
+    if (reply->is_usable && own->is_witness && reply->hello.zone == NULL) {
+        peer_reply_reject(reply, "its release has no witnesses: upgrade it first");
     }
 }
 
@@ -191,17 +265,66 @@ static void join_plan(struct entry *entry)
 bool entry_disk_may_unlock(const struct cluster_view *view, struct disk_id id)
 {
     const struct view_disk *disk = view_disk_with_id(view, id);
-    const struct view_process *storage = disk != NULL ? view_process_with_id(view, disk->node) : NULL;
-    return storage != NULL && storage->intent != INTENT_REPLACE && !storage->is_running;
+    struct node_id own_id;
+    memcpy(own_id.bytes, id.bytes, ID_BYTES);
+    const struct view_process *storage = view_process_with_id(view, disk != NULL ? disk->node : own_id);
+    if (storage == NULL || (disk == NULL && !(storage->is_of_witness && storage->role == ROLE_STORAGE_NODE))) {
+        return false;
+    }
+    return storage->intent != INTENT_REPLACE && !storage->is_running;
 }
 
-enum errc entry_admission_check(const struct cluster_view *view, const char *name, bool *ret_is_replacement, struct error *e)
+static bool all_have_zones(const struct cluster_view *view)
 {
+    FOR_EACH_OF (machine, view->machines, view->machine_count) {
+        if (view_machine_stays(machine) && view_machine_process(machine, ROLE_STORAGE_NODE)->zone[0] == '\0') {
+            return false;
+        }
+    }
+    return view_staying_count(view) > 0;
+}
+
+static bool zone_is_in_use(const struct cluster_view *view, const char *zone)
+{
+    FOR_EACH_OF (machine, view->machines, view->machine_count) {
+        if (view_machine_stays(machine) && strcmp(view_machine_process(machine, ROLE_STORAGE_NODE)->zone, zone) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `namesake` is the storage node that it would replace, or NULL. */
+static enum errc applicant_check(const struct cluster_view *view, struct entry_applicant applicant, const struct view_process *namesake,
+                                 struct error *e)
+{
+    if (applicant.is_witness && view->level < LEVEL_ZONES) {
+        return error_set(e, ERRC_UNSUPPORTED, "a witness needs format level %u: finish the upgrade of all machines", LEVEL_ZONES);
+    }
+    if (applicant.is_witness && namesake != NULL && !namesake->is_of_witness) {
+        return error_set(e, ERRC_CONFLICT, "a witness cannot take the place of %s, which stores shards: omit --witness", applicant.name);
+    }
+    if (applicant.zone != NULL && applicant.zone[0] == '\0' && all_have_zones(view)) {
+        return error_set(e, ERRC_CONFLICT, "all other machines have a zone: start this one with --zone too");
+    }
+    /* A new zone is allowed, because the old site may be lost for good. */
+    if (view->has_zone_rule && namesake != NULL && applicant.zone != NULL && strcmp(applicant.zone, namesake->zone) != 0 &&
+        zone_is_in_use(view, applicant.zone)) {
+        return error_set(e, ERRC_CONFLICT, "%s was in the zone %s: start its replacement with that zone, or with a new one", applicant.name,
+                         namesake->zone);
+    }
+    return ERRC_OK;
+}
+
+enum errc entry_admission_check(const struct cluster_view *view, struct entry_applicant applicant, bool *ret_is_replacement,
+                                struct error *e)
+{
+    const char *name = applicant.name;
     const struct view_process *namesake = view_machine_process(view_machine_named(view, name), ROLE_STORAGE_NODE);
     *ret_is_replacement = namesake != NULL && namesake->intent == INTENT_REPLACE;
     if (namesake == NULL) {
         return view_staying_count(view) < MACHINES_MAX
-                   ? ERRC_OK
+                   ? applicant_check(view, applicant, NULL, e)
                    : error_set(e, ERRC_LIMIT, "the cluster has %d machines, which is the limit", MACHINES_MAX);
     }
     if (namesake->is_running) {
@@ -213,7 +336,7 @@ enum errc entry_admission_check(const struct cluster_view *view, const char *nam
                          "%s' with --admin set to another machine",
                          name);
     }
-    return ERRC_OK;
+    return applicant_check(view, applicant, namesake, e);
 }
 
 /* ---- founding ---- */
@@ -228,6 +351,10 @@ static void agreement_check(const struct peer_hello *own, struct peer_reply *rep
     } else if (strcmp(hello->wish, own->wish) != 0) {
         peer_reply_reject(reply, "its erasure scheme is %s, and this machine's is %s: choose the same on every machine", hello->wish,
                           own->wish);
+    } else if (has_zone(own) && hello->zone != NULL && !has_zone(hello)) {
+        peer_reply_reject(reply, "it has no zone, and this machine has one: give --zone to every machine, or to none");
+    } else if (has_zone(hello) && !has_zone(own)) {
+        peer_reply_reject(reply, "it has a zone, and this machine has none: give --zone to every machine, or to none");
     } else if (!cluster_id_is_zero(hello->cluster) && !cluster_id_is_zero(own->cluster)) {
         peer_reply_reject(reply, "both it and this machine have a store, and two cannot be merged: give one of them empty directories");
     } else {
@@ -273,9 +400,18 @@ static enum errc founding_plan(struct entry *entry, struct error *e)
         return ERRC_OK;
     }
     json_auto_t *layout = entry_layout(entry->own, entry->others);
-    const enum errc rc = scheme_choice_make(entry->facts->options, layout, &entry->plan->scheme, e);
+    if (json_array_size(layout) == 0) {
+        entry_wait(entry, "every listed machine is a witness, so nothing could be stored: omit --witness on those that have the disks");
+        return ERRC_OK;
+    }
+    json_auto_t *zones = zone_layout(entry, NULL);
+    const enum errc rc = scheme_choice_make(entry->facts->options, zones != NULL ? zones : layout, &entry->plan->scheme, e);
     if (rc != ERRC_OK) {
         return rc;
+    }
+    if (zones != NULL) {
+        entry->plan->scheme = zone_scheme_narrow(entry, entry->plan->scheme);
+        entry->plan->has_zone_rule = machine_scheme_survives(zones, entry->plan->scheme);
     }
     entry->plan->agrees = true;
     const char *founder = founder_name(entry);

@@ -24,6 +24,9 @@ json_t *peer_hello_json(const struct peer_hello *hello)
     json_t *json =
         json_pack("{s:s,s:s,s:s,s:s,s:s,s:o,s:b,s:b}", "name", hello->name, "stage", stage_names[hello->stage], "cluster", cluster, "list",
                   hello->list, "wish", hello->wish, "disks", disks, "key_file", hello->has_key_file, "agrees", hello->agrees);
+    if (hello->zone != NULL) {
+        (void)json_object_update_new(json, json_pack("{s:s,s:b}", "zone", hello->zone, "witness", hello->is_witness));
+    }
     if (hello->stage == STAGE_MEMBER) {
         (void)json_object_update_new(json,
                                      json_pack("{s:I,s:s,s:b,s:b,s:b,s:s*}", "epoch", (json_int_t)hello->epoch, "root_keys",
@@ -73,9 +76,10 @@ enum errc peer_hello_parse(json_t *json, struct peer_hello *ret, struct error *e
 {
     struct peer_hello hello = { .root_keys = "" };
     const char *stage = "", *cluster = "";
-    int has_key_file = 0, agrees = 0;
-    if (json_unpack(json, "{s:s,s:s,s:s,s:s,s:s,s:b,s?b}", "name", &hello.name, "stage", &stage, "cluster", &cluster, "list", &hello.list,
-                    "wish", &hello.wish, "key_file", &has_key_file, "agrees", &agrees) != 0 ||
+    int has_key_file = 0, agrees = 0, is_witness = 0;
+    if (json_unpack(json, "{s:s,s:s,s:s,s:s,s:s,s:b,s?b,s?s,s?b}", "name", &hello.name, "stage", &stage, "cluster", &cluster, "list",
+                    &hello.list, "wish", &hello.wish, "key_file", &has_key_file, "agrees", &agrees, "zone", &hello.zone, "witness",
+                    &is_witness) != 0 ||
         !stage_parse(stage, &hello.stage) || !disks_parse(json_object_get(json, "disks"), &hello) ||
         (cluster[0] != '\0' && !id_from_hex(cluster, strlen(cluster), hello.cluster.bytes)) ||
         (hello.stage == STAGE_MEMBER && !membership_parse(json, &hello))) {
@@ -83,6 +87,7 @@ enum errc peer_hello_parse(json_t *json, struct peer_hello *ret, struct error *e
     }
     hello.has_key_file = has_key_file;
     hello.agrees = agrees;
+    hello.is_witness = is_witness;
     *ret = hello;
     return ERRC_OK;
 }

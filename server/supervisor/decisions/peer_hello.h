@@ -23,6 +23,8 @@ enum machine_stage {
 /* Borrows its texts. */
 struct peer_hello {
     const char *name, *list, *wish;
+    const char *zone; /* NULL: its release is 0.10.0, which neither says its zone nor knows witnesses */
+    bool is_witness;
     enum machine_stage stage;
     struct cluster_id cluster; /* zeros: its directories belong to none */
     bool has_key_file;

@@ -5,6 +5,7 @@
 #include "server/supervisor/decisions/leader_duties.h"
 #include "server/supervisor/decisions/own_voter.h"
 #include "server/supervisor/decisions/scheme_choice.h"
+#include "server/supervisor/decisions/voter_plan.h"
 #include "server/supervisor/decisions/voter_spread.h"
 
 #include <stdio.h>
@@ -169,30 +170,27 @@ static bool has_left(struct round *round)
 
 /* ---- the gateway ---- */
 
-static bool has_disks(const struct view_machine *machine)
+static bool has_its_disks(const struct view_machine *machine)
 {
-    return machine != NULL && machine->disk_count > 0;
+    return machine != NULL && (machine->disk_count > 0 || view_machine_is_witness(machine));
 }
 
 /* A new cluster serves only once it is complete, so that its first write is as safe as any other. */
 static bool cluster_is_complete(struct round *round)
 {
     const struct machine_list *list = round->facts->options->machines;
-    unsigned voters = 0;
     FOR_EACH_OF (machine, round->view->machines, round->view->machine_count) {
-        const struct view_process *voter = view_machine_process(machine, ROLE_METADATA);
-        voters += voter != NULL && voter->votes;
         if (view_machine_process(machine, ROLE_GATEWAY) != NULL) {
             return true;
         }
     }
     FOR_EACH_OF (listed, list->machines, list->count) {
-        if (!has_disks(view_machine_named(round->view, listed->name))) {
+        if (!has_its_disks(view_machine_named(round->view, listed->name))) {
             round_wait(round, "waiting for %s to join the new cluster. If this lasts, see its log", listed->name);
             return false;
         }
     }
-    if (voters < machine_voter_target(list->count) || round->view->is_planning) {
+    if (!voter_plan_is_fulfilled(round->view) || round->view->is_planning) {
         round_wait(round, "waiting for the new cluster's voters and placement groups. If this lasts, check that all machines are running");
         return false;
     }
@@ -204,7 +202,7 @@ static bool awaits_disks(const struct round *round)
 {
     const struct view_process *storage = own_storage(round);
     const bool has_joined =
-        round->facts->roles[CHILD_STORAGE].is_ready && storage != NULL && storage->is_running && has_disks(own_machine(round));
+        round->facts->roles[CHILD_STORAGE].is_ready && storage != NULL && storage->is_running && has_its_disks(own_machine(round));
     return !has_joined && !round->state->has_served && round->facts->now_ns < round->state->busy_until_ns;
 }
 

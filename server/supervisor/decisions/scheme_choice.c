@@ -46,6 +46,16 @@ enum errc scheme_choice_make(const struct server_options *options, const json_t 
     return ERRC_OK;
 }
 
+struct scheme scheme_choice_narrow(const struct server_options *options, struct scheme scheme, const json_t *layout)
+{
+    if (has_wish(options) || machine_scheme_survives(layout, scheme)) {
+        return scheme;
+    }
+    const struct scheme half = { scheme.k / 2, scheme.m / 2 };
+    const bool can_be_halved = scheme.k % 2 == 0 && scheme.m % 2 == 0 && half.m >= 2;
+    return can_be_halved && machine_scheme_survives(layout, half) ? half : scheme;
+}
+
 void scheme_choice_note(const struct server_options *options, const json_t *layout, struct machine_record *record)
 {
     const bool is_final = has_wish(options) || json_array_size(layout) >= FINAL_FROM;

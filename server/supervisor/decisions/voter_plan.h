@@ -17,5 +17,7 @@ struct voter_plan {
 
 /* `overdue` has the voters that have been offline for too long, and `refusals` the storage nodes whose machines have declined. */
 struct voter_plan voter_plan_make(const struct cluster_view *view, const struct node_times *overdue, const struct node_times *refusals);
+/* There are as many voters as the machines call for, and no zone has too many. */
+bool voter_plan_is_fulfilled(const struct cluster_view *view);
 
 #endif

@@ -33,7 +33,9 @@ static void verdicts_note(struct round *round)
     FOR_EACH_OF (dir, round->facts->dirs, round->facts->disk_count) {
         const struct view_disk *disk = dir->kind == DATA_DIR_KNOWN ? view_disk_with_id(round->view, dir->disk) : NULL;
         enum disk_verdict *verdict = &state->disk_verdicts[index_of(round, dir)];
-        if (disk == NULL || disk->has_failed) {
+        if (state->record.is_witness) { /* no storage node judges its disks */
+            *verdict = VERDICT_FIT;
+        } else if (disk == NULL || disk->has_failed) {
             *verdict = VERDICT_UNFIT;
         } else {
             *verdict = disk->is_slow ? VERDICT_SLOW : VERDICT_FIT;

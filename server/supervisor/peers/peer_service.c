@@ -62,8 +62,9 @@ static json_t *secret_answer(struct supervisor *supervisor, const char *key_name
 static enum errc admission_check(struct supervisor *supervisor, const json_t *request, bool *ret_is_replacement, struct error *e)
 {
     const char *name = member_text(request, "name");
+    const struct entry_applicant applicant = { name, json_string_value(json_object_get(request, "zone")), member_flag(request, "witness") };
     struct cluster_view *view = leader_view_ask_own(supervisor, e);
-    const enum errc rc = view != NULL ? entry_admission_check(view, name, ret_is_replacement, e) : e->code;
+    const enum errc rc = view != NULL ? entry_admission_check(view, applicant, ret_is_replacement, e) : e->code;
     cluster_view_destroy(view);
     if (rc != ERRC_OK) {
         return rc;

@@ -1,4 +1,4 @@
-/* `cairn machine` */
+/* `cairn machine`, and `cairn zone ok-to-stop` */
 #include "common/base/duration.h"
 #include "common/base/env.h"
 #include "common/base/mem.h"
@@ -30,7 +30,8 @@ static const char *first_text(const json_t *machine, const char *name)
 static void machine_print(const json_t *machine, int name_width)
 {
     const json_t *disks = json_object_get(machine, "disks");
-    const bool has_space = json_object_get(machine, "size_bytes") != NULL; /* an older server does not say */
+    const bool is_witness = format_flag(machine, "witness");
+    const bool has_space = json_object_get(machine, "size_bytes") != NULL && !is_witness; /* an older server does not say */
     unsigned online = 0;
     for (size_t i = 0; i < json_array_size(disks); i++) {
         online += format_flag(json_array_get(disks, i), "online");
@@ -38,7 +39,7 @@ static void machine_print(const json_t *machine, int name_width)
     char counts[FORMAT_AMOUNT_BYTES], size[FORMAT_AMOUNT_BYTES], room[FORMAT_AMOUNT_BYTES];
     (void)snprintf(counts, sizeof(counts), "%u/%u", online, (unsigned)json_array_size(disks));
     (void)printf(ROW_FORMAT, name_width, format_text(machine, "name"), format_text(machine, "state"), format_text(machine, "metadata"),
-                 counts, has_space ? format_bytes(format_number(machine, "size_bytes"), size) : "-",
+                 is_witness ? "witness" : counts, has_space ? format_bytes(format_number(machine, "size_bytes"), size) : "-",
                  has_space && online > 0 ? format_bytes(format_number(machine, "free_bytes"), room) : "-", first_text(machine, "version"),
                  first_text(machine, "zone"));
 }
@@ -96,7 +97,7 @@ static int verdict_await(const struct command_call *call, const char *target, ui
     }
 }
 
-int machine_ok_to_stop_command(const struct command_call *call)
+static int verdict_ask(const struct command_call *call, const char *route)
 {
     const char *wait = command_value(call, "--wait");
     const uint64_t seconds = wait != NULL ? duration_seconds(wait, WAIT_S_MAX) : 0;
@@ -104,11 +105,21 @@ int machine_ok_to_stop_command(const struct command_call *call)
         return admin_usage_fail("--wait must be a duration, such as 90s, 10m or 2h");
     }
     char *name = admin_escape(call->arguments[0]);
-    char *target = mem_format("/admin/v1/machines/ok-to-stop?name=%s", name);
+    char *target = mem_format("/admin/v1/%s/ok-to-stop?name=%s", route, name);
     const int status = verdict_await(call, target, seconds);
     mem_free(target);
     mem_free(name);
     return status;
+}
+
+int machine_ok_to_stop_command(const struct command_call *call)
+{
+    return verdict_ask(call, "machines");
+}
+
+int zone_ok_to_stop_command(const struct command_call *call)
+{
+    return verdict_ask(call, "zones");
 }
 
 static json_t *change_body(const struct command_call *call)

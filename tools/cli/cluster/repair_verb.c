@@ -61,7 +61,7 @@ static void format_repair(const json_t *json)
     }
     if (format_flag(json, "held")) {
         (void)printf(
-            "At least half of the storage nodes are unreachable. No disk is marked as failed unless you run 'cairn repair run'.\n");
+            "A whole zone or at least half of the storage nodes are unreachable. Only 'cairn repair run' marks their disks as failed.\n");
     }
     if (json_array_size(away) > 0) {
         (void)printf("Offline disks\n");

@@ -16,8 +16,8 @@
 #define WORTH_TELLING_SECONDS 60
 
 /* The problems that explain others, or whose step must come before any other. Those that are not named follow. */
-static const char *const first_problems[] = { "history_forked", "salvage_first",  "machine_offline", "data_unreadable", "machine_replacing",
-                                              "disks_full",     "writes_refused", "link_failing",    "disk_offline" };
+static const char *const first_problems[] = { "history_forked",    "salvage_first", "zone_offline",   "machine_offline", "data_unreadable",
+                                              "machine_replacing", "disks_full",    "writes_refused", "link_failing",    "disk_offline" };
 
 static bool is_among(const json_t *row, const char *member, const char *words)
 {
@@ -68,9 +68,22 @@ static bool all_lack_disks(const json_t *status, const json_t *names)
     return true;
 }
 
+/* The advice names the machine only in its command. */
+static bool is_of_offline_zone(const json_t *status, const char *command)
+{
+    if (strncmp(command, REPLACEMENT, strlen(REPLACEMENT)) != 0 || !has_problem(status, "zone_offline")) {
+        return false;
+    }
+    const json_t *machine = row_find(json_object_get(status, "machines"), "name", command + strlen(REPLACEMENT));
+    return format_flag(row_find(json_object_get(status, "zones"), "name", format_text(machine, "zone")), "offline");
+}
+
 static bool is_symptom(const json_t *status, const json_t *problem)
 {
     const bool has_outage = has_problem(status, "machine_offline machine_replacing disk_offline data_unreadable salvage_first");
+    if (is_among(problem, "id", "machine_offline")) {
+        return is_of_offline_zone(status, format_text(problem, "command"));
+    }
     if (is_among(problem, "id", "metadata_behind")) {
         return has_outage && all_lack_disks(status, json_object_get(status, "voters_troubled"));
     }

@@ -239,7 +239,9 @@ static void machine_add(struct page *page, const json_t *machine, int name_colum
     if (count > 0) {
         (void)snprintf(counts, sizeof(counts), "%u/%u", online, count);
     }
-    if (total_bytes > 0) {
+    if (format_flag(machine, "witness")) {
+        (void)snprintf(used, sizeof(used), "(witness)");
+    } else if (total_bytes > 0) {
         (void)snprintf(used, sizeof(used), "%.0f%%", 100 - 100 * (double)available_bytes / (double)total_bytes);
     }
     screen_paragraph(&page->screen, "  ", 2, 1, "%-*s  %-11s  %-5s  %s", name_columns, name, format_text(machine, "state"), counts, used);
