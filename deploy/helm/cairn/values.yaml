@@ -32,6 +32,7 @@ single:
 # Settings for mode: machines, which also uses antiAffinity, zones and upgrade below.
 machines:
   replicas: 3             # 3 to 64. Run `cairn machine remove` before you lower it.
+  witness: false          # Pod 0 only votes, so that two pods hold all data. It is one of the replicas. Fixed.
   disks: 1                # Volumes per pod. Fixed.
   erasure: ""             # K+M for new buckets. By default, Cairn chooses a scheme that survives the loss of any one pod.
   volume: {size: 100Gi, storageClass: ""}

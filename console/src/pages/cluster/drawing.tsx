@@ -10,6 +10,7 @@ import {
   diskName,
   groupBy,
   isOnline,
+  isSilent,
   mediumLabel,
   nodeCondition,
   nodeNoun,
@@ -109,10 +110,18 @@ function MachineBox({ node, disks, processes, isDense }: Machine & { isDense: bo
         {condition && !(isDense && condition.tone === "ok") && <ConditionBadge {...condition} />}
       </div>
       {node && processes && <Roles node={node} processes={processes} />}
-      {disks.length === 0 && <span class="muted small">This {nodeNoun(node)} has no disks.</span>}
+      {disks.length === 0 && (
+        <span class="muted small">
+          {node?.witness ? "This witness votes, and stores no shards." : `This ${nodeNoun(node)} has no disks.`}
+        </span>
+      )}
       {isDense ? <Cells node={node} disks={disks} /> : <Tiles node={node} disks={disks} />}
     </div>
   );
+}
+
+function isOffline({ node, disks }: Machine): boolean {
+  return node !== undefined && isSilent(node) && !disks.some(isOnline);
 }
 
 export function Drawing({ machines, isDense }: { machines: Machine[]; isDense: boolean }) {
@@ -127,6 +136,7 @@ export function Drawing({ machines, isDense }: { machines: Machine[]; isDense: b
               <h2 class="grow">
                 <Name value={zone || "No zone"} />
               </h2>
+              {zone && members.every(isOffline) && <ConditionBadge label="Offline" tone="danger" />}
               <span class="muted small">
                 {plural(members.length, nodeNoun(members[0].node))} ·{" "}
                 {plural(

@@ -8,6 +8,7 @@
 {{- $_ := merge $fixed (dict "erasure" $v.erasure "storage.disks" (toString $v.storage.disks) "zones.enabled" (toString $v.zones.enabled)) }}
 {{- else if eq $v.mode "machines" }}
 {{- $_ := merge $fixed (dict "machines.disks" (toString $v.machines.disks) "zones.enabled" (toString $v.zones.enabled)) }}
+{{- $_ := set $fixed "machines.witness" (toString (default false $v.machines.witness)) }}
 {{- end }}
 {{- range ternary (list "voters" "storage" "gateways") (list $v.mode) (eq (include "cairn.mode" $) "cluster") }}
 {{- $_ := set $fixed (printf "%s.volume.size" .) (index $v .).volume.size }}
@@ -41,7 +42,7 @@
 {{- fail "ingress has settings and no host: set ingress.host." }}
 {{- end }}
 {{- /* After --reuse-values, a release of an older chart has no `machines`. */}}
-{{- if and (ne $v.mode "machines") $v.machines (or (ne (int $v.machines.replicas) 3) (ne (int $v.machines.disks) 1) $v.machines.erasure) }}
+{{- if and (ne $v.mode "machines") $v.machines (or (ne (int $v.machines.replicas) 3) (ne (int $v.machines.disks) 1) $v.machines.erasure $v.machines.witness) }}
 {{- fail (printf "mode is %s, but machines has replicas, disks or erasure: add mode=machines, or leave them out." $v.mode) }}
 {{- end }}
 {{- $setsRoles := or (ne $v.erasure "4+2") (ne (int $v.storage.replicas) 6) (ne (int $v.storage.disks) 1) (ne (int $v.voters.replicas) 3) (ne (toString $v.gateways.replicas) "2") }}
@@ -59,14 +60,17 @@
 {{- if $setsRoles }}
 {{- fail "erasure, voters, storage and gateways are for mode=roles: set machines.erasure, machines.replicas and machines.disks instead." }}
 {{- end }}
-{{- $shards = mul $v.machines.replicas $v.machines.disks }}
+{{- if and $v.machines.witness (lt (int $v.machines.disks) 2) (le (int $v.machines.replicas) 3) }}
+{{- fail "with machines.witness, one pod must take writes alone while the other restarts: set machines.disks to 2 or more." }}
+{{- end }}
+{{- $pods := sub $v.machines.replicas (ternary 1 0 (default false $v.machines.witness)) | int }}
+{{- $shards = mul $pods $v.machines.disks }}
 {{- with $v.machines.erasure }}
-{{- $pods := int $v.machines.replicas }}
 {{- if gt (include "cairn.shards" . | int) (min $v.machines.disks (splitList "+" . | last) | mul $pods | int) }}
 {{- fail (printf "machines.erasure %s cannot survive the loss of a pod with %d pods and %d disks: leave it out, or add pods." . $pods $shards) }}
 {{- end }}
 {{- end }}
-{{- range $key, $_ := pick ($v.machines.options | default dict) "cluster" "init" "metadata-dir" }}
+{{- range $key, $_ := pick ($v.machines.options | default dict) "cluster" "init" "metadata-dir" "witness" }}
 {{- fail (printf "machines.options has %s, which the chart decides itself: remove it." $key) }}
 {{- end }}
 {{- else if or $v.zones.enabled $setsRoles }}
@@ -93,6 +97,8 @@
 {{- end }}
 {{- end }}
 {{- $before := dig "data" "fixed" "{}" (lookup "v1" "ConfigMap" .Release.Namespace $name) | fromJson }}
+{{- /* A release of an older chart has no witness. */}}
+{{- if hasKey $before "machines.disks" }}{{ $_ := merge $before (dict "machines.witness" "false") }}{{ end }}
 {{- range $key, $now := include "cairn.fixed" . | fromJson }}
 {{- if and (hasKey $before $key) (ne (get $before $key) $now) }}
 {{- fail (printf "%s is %q in this release and cannot become %q: restore the previous value; docs/reference/kubernetes.md, \"What is fixed\", describes alternatives." $key (get $before $key) $now) }}

@@ -5,8 +5,21 @@
 {{ include "cairn.statefulSet" (list . "machine" .Values.machines .Values.machines.replicas) }}
       # Admin commands reach their own pod, ready or not, under the name that the certificate has.
       hostAliases: [{ip: 127.0.0.1, hostnames: [{{ $name }}.{{ .Release.Namespace }}.svc]}]
-      {{- with include "cairn.zone" . }}
-      initContainers: {{- . | nindent 8 }}
+      {{- if or .Values.zones.enabled .Values.machines.witness }}
+      initContainers:
+        {{- with include "cairn.zone" . }}{{ . | nindent 8 }}{{ end }}
+        {{- if .Values.machines.witness }}
+        # The witness is in this set, because a second one would restart its pod at the same time as this one.
+        - name: witness
+          {{- include "cairn.container" (list . .Values.helperResources) | nindent 10 }}
+          command: [sh, -euc]
+          args:
+            - |
+              {{ ternary ":" "echo '[server]' >/run/cairn/zone.ini" .Values.zones.enabled }}
+              case $POD in *-0) echo 'witness = true' >>/run/cairn/zone.ini;; esac
+          env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
+          volumeMounts: [{name: run, mountPath: /run/cairn}]
+        {{- end }}
       {{- end }}
       containers:
         - name: cairn
@@ -18,7 +31,7 @@
             {{- with .Values.machines.erasure }}
             - --erasure={{ . }}
             {{- end }}
-            {{- if .Values.zones.enabled }}
+            {{- if or .Values.zones.enabled .Values.machines.witness }}
             - --config=/run/cairn/zone.ini
             {{- end }}
             {{- include "cairn.frontArguments" . | nindent 12 }}
