@@ -34,6 +34,7 @@ ADMIN_THREAD_BYTES_MAX = 16 << 10  # less than the tables that `enlarge` fills
 # They need a cluster, another site, a restore or a lost disk. None of them reads a table of buckets, objects or identities.
 UNMEASURED = """
     GET:ca POST:ca/rotate GET:machines GET:machines/ok-to-stop POST:machines/remove POST:machines/replace GET:nodes POST:nodes/state
+    GET:zones POST:zones GET:zones/ok-to-stop
     POST:disks/add POST:disks/replace POST:disks/state POST:durability/rule POST:tokens GET:storage/nodes POST:storage/nodes/state
     POST:storage/tokens POST:master-key/deal POST:master-key/split POST:recovery/check POST:site/remove GET:metadata
     POST:metadata/promote POST:metadata/remove GET:metadata/salvage POST:metadata/salvage POST:metadata/backup-destinations/forget

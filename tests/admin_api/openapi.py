@@ -19,6 +19,7 @@ from tests.runner import admin_responses, catalog
 VALIDATOR = "openapi-spec-validator==0.9.0"
 # Routes that need a lost disk, a lost machine, several voters or MinIO's drives, and the suites that call them successfully.
 ELSEWHERE = {
+    "GET zones/ok-to-stop": "zones",
     "POST disks/replace": "disks",
     "POST machines/remove": "console_cluster",
     "POST machines/replace": "console_cluster",

@@ -317,11 +317,12 @@ def sites(near: Api, far: Api) -> None:
 
 
 def cluster_routes(api: Api, cluster: Cluster) -> None:
-    for route in ("nodes", "storage/nodes", "machines", "metadata", "metadata/salvage", "ca", "recovery"):
+    for route in ("nodes", "storage/nodes", "machines", "zones", "metadata", "metadata/salvage", "ca", "recovery"):
         api.get(route)
     api.post("durability/rule", rule="machine")
     api.post("tokens", role="gateway", expires_minutes=1)
     api.get("machines/ok-to-stop", name="node1")
+    api.post("zones", repair_bytes_per_second=None)
     api.post("nodes/state", node="node1", state="draining", dry_run=True)
     api.post("disks/state", disk=api.get("disks")["disks"][0]["id"], state="draining", dry_run=True)
     os.mkdir(spare := os.path.join(cluster.base, "spare"))

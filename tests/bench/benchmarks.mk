@@ -53,6 +53,10 @@ bench-machines: build ## what one bad machine of four costs the other gateways' 
 	@tools/dev/install.sh machines
 	@tests/machines/bench_machines.py $(ARGS)
 
+bench-zones: build ## round trips and bytes between three zones, and the wait when one is cut off (root, 2 minutes)
+	@tools/dev/install.sh machines
+	@tests/machines/bench_zones.py
+
 bench-supervised: build ## how soon machines of `cairn server --cluster` serve, and what an idle one uses (root, 5 minutes; ARGS=--help)
 	@tools/dev/install.sh machines
 	@tests/machines/bench_supervised.py $(ARGS)

@@ -38,6 +38,8 @@ CONTRADICTIONS = {
     "mode=machines,machines.disks=65": "/machines/disks",
     "mode=machines,machines.erasure=4+2": "cannot survive the loss of a pod",
     "mode=machines,machines.erasure=5+1,machines.disks=2": "cannot survive the loss of a pod",
+    "mode=machines,machines.witness=true": "set machines.disks to 2 or more",
+    "mode=machines,machines.witness=true,machines.disks=2,machines.erasure=4+2": "cannot survive the loss of a pod",
     "mode=machines,erasure=2+1": "set machines.erasure",
     "mode=machines,classes.ARCHIVE=3+1": "only 3 disks",
     "mode=machines,machines.options.cluster=a": "the chart decides itself",
@@ -72,6 +74,8 @@ def chart_renders(_):
     for values, sets in ((EVERYTHING, ["server"]),
                          (EVERYTHING + ",machines=null", ["server"]),  # as after --reuse-values from an older chart
                          (EVERYTHING + ",mode=machines,machines.disks=2,machines.erasure=4+2,zones.enabled=true", ["machine"]),
+                         ("mode=machines,machines.disks=2,machines.witness=true", ["machine"]),
+                         ("mode=machines,machines.disks=2,machines.witness=true,zones.enabled=true", ["machine"]),
                          (EVERYTHING + ",mode=cluster,storage.replicas=128,storage.disks=256", ["gateway", "storage", "voter"]),
                          (EVERYTHING + ",mode=cluster,zones.enabled=true,tls.voters=true", ["gateway", "storage", "voter"])):
         linted = helm("lint", "--strict", CHART, "--set", values)

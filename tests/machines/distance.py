@@ -2,6 +2,7 @@
 import collections
 import contextlib
 import fcntl
+import json
 import multiprocessing
 import os
 import select
@@ -18,7 +19,7 @@ DESTINATION = slice(26, 30)  # in the IPv4 header, behind the ten bytes that des
 PACKET_BYTES_MAX = 1 << 17
 
 
-def _attach(network):
+def _attach(network, destinations):
     name, tun = f"far{network.namespace}", os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK)
     fcntl.ioctl(tun, TUNSETIFF, struct.pack("16sH22x", name.encode(), IFF_TUN | IFF_NO_PI | IFF_VNET_HDR))
     fcntl.ioctl(tun, TUNSETOFFLOAD, CHECKSUMS_AND_SEGMENTS)
@@ -26,8 +27,7 @@ def _attach(network):
     subprocess.run([*network.prefix, "ip", "-batch", "-"], check=True, text=True, input=f"""
         link set {name} mtu {CLUSTER_MTU} txqueuelen 10000 up
         addr add {network.address}/32 dev {name}
-        route replace {CLUSTER_NETWORK}.0/24 dev {name} src {network.address} congctl cubic
-        """)
+        """ + "".join(f"route replace {far} dev {name} src {network.address} congctl cubic\n" for far in destinations))
     return tun
 
 
@@ -45,10 +45,22 @@ def _carry(tuns, delay_seconds):
                 os.write(tuns[packet[DESTINATION]], packet)
 
 
+def far_bytes(machines):
+    """What has been carried so far."""
+    links = (subprocess.check_output([*machine.network.prefix, "ip", "-json", "-stats", "link", "show", f"far{machine.network.namespace}"])
+             for machine in machines)
+    return sum(json.loads(link)[0]["stats64"]["tx"]["bytes"] for link in links)
+
+
 @contextlib.contextmanager
-def apart(machines, round_trip_ms):
-    """Takes the place of the cluster's switch for good, so the faults of network.py no longer apply. No packet is lost."""
-    tuns = {socket.inet_aton(machine.network.address): _attach(machine.network) for machine in machines}
+def apart(machines, round_trip_ms, only_zones=False):
+    """Takes the place of the cluster's switch for good, or with `only_zones` between different zones. No packet is lost.
+
+    Of the faults in network.py, only the firewall rules apply to these packets.
+    """
+    def destinations(machine):
+        return [other.network.address for other in machines if other.zone != machine.zone] if only_zones else [f"{CLUSTER_NETWORK}.0/24"]
+    tuns = {socket.inet_aton(machine.network.address): _attach(machine.network, destinations(machine)) for machine in machines}
     carrier = multiprocessing.get_context("fork").Process(target=_carry, args=(tuns, round_trip_ms / 2000), daemon=True)
     carrier.start()
     try:

@@ -58,6 +58,13 @@ def _peer(cluster, machine, *positions):
     return next(peer for position in positions for peer in cluster.in_position(position) if peer is not machine)
 
 
+def between(inside, outside, is_one_way=False):
+    """Cuts two sets of machines apart, such as a zone from the others. One way, those inside receive nothing."""
+    rules = [_from(far, near, "drop") for near in inside for far in outside]
+    rules += [] if is_one_way else [_from(near, far, "drop") for near in inside for far in outside]
+    return _firewall(rules, Effect(tuple(inside), tuple(outside)))
+
+
 def cable(cluster, machine):
     return _between(machine.network.unplug, machine.network.plug, Effect((machine,), tuple(cluster.others(machine))))
 

@@ -79,7 +79,7 @@ class Network:
         """An nftables rule for incoming packets. Dropping outgoing ones would give their sender an error."""
         _run(*self.prefix, "nft", "-f", "-", text=f"""add table ip faults
             add chain ip faults incoming {{ type filter hook input priority 0; }}
-            add rule ip faults incoming iifname eth0 {rule}
+            add rule ip faults incoming iifname != {{ eth1, lo }} {rule}
             """)
 
     def clear_rules(self):

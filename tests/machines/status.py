@@ -16,6 +16,8 @@ class Status:
         self.advice = self.notices | self.problems
         self.failing_links = self.fields.get("failing_links", [])  # earlier releases do not have the field
         self.offline_machines = {disk["node"] for disk in self.fields.get("disks_away", [])}
+        witnesses = [row for row in self.fields.get("machines", []) if row.get("witness")]
+        self.offline_machines |= {row["name"] for row in witnesses if row["state"] == "offline"}
 
     def __getitem__(self, name):
         assert name in self.fields, f"the status has no field {name!r}: {self}"

@@ -79,7 +79,7 @@ class SupervisedCluster(Cluster):
     def __init__(self, rig, options=()):
         machines = list(rig.machines)  # One list serves as both, because cases add machines to it and remove them.
         super().__init__(rig, machines, admin_machines=machines)
-        self.options, self.writes = list(options), []
+        self.options, self.writes, self.witnesses = list(options), [], set()
         self.role_pids = collections.defaultdict(set)  # by machine, pid of its supervisor, and role
         publish_names(rig.machines)
 
@@ -94,7 +94,8 @@ class SupervisedCluster(Cluster):
 
     def words(self, machine, *options, listed=None):
         zone = ["--zone", machine.zone] if machine.zone else []
-        return [SERVER, "--cluster", ",".join(map(str, listed or self.machines)), *zone, *self.options, *options, *machine.disks]
+        witness = ["--witness"] if machine in self.witnesses else []
+        return [SERVER, "--cluster", ",".join(map(str, listed or self.machines)), *zone, *witness, *self.options, *options, *machine.disks]
 
     def start(self, machine, *options, listed=None):
         machine.arguments[SERVER] = self.words(machine, *options, listed=listed)
@@ -153,7 +154,7 @@ class SupervisedCluster(Cluster):
             rows = self.listing()
             processes = [process for row in rows.values() for process in row["processes"]]
             return ({name: (row["state"], len(row["disks"])) for name, row in rows.items()}
-                    == {machine.name: ("online", len(machine.disks)) for machine in self.machines}
+                    == {machine.name: ("online", 0 if machine in self.witnesses else len(machine.disks)) for machine in self.machines}
                     and sum(process.get("votes", False) for process in processes) == voter_count
                     and len(processes) == 2 * len(self.machines) + voter_count)
         until(lambda: f"the cluster is complete: {self.try_command('machine', 'list')}", is_complete, pause_seconds=0.5)
@@ -179,8 +180,8 @@ class SupervisedCluster(Cluster):
 
 
 @contextlib.contextmanager
-def stopped_machines(disks, *options):
-    with Rig(Layout(disks)) as rig:
+def stopped_machines(disks, *options, zones=""):
+    with Rig(Layout(disks, zones=zones)) as rig:
         yield SupervisedCluster(rig, options)
 
 

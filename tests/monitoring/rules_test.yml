@@ -96,6 +96,28 @@ tests:
               summary: "Gateways that cannot read or write because of failing links: 1."
               runbook: reference/alerts.md#cairngatewaycutoff
 
+  - name: a zone and a witness are offline
+    interval: 1m
+    input_series:
+      - {series: 'cairn_metadata_leader{cairn="a",job="j",instance="v1"}', values: '1x10'}
+      - {series: 'cairn_zones_offline{cairn="a",job="j",instance="v1"}', values: '1x10'}
+      - {series: 'cairn_witnesses_offline{cairn="a",job="j",instance="v1"}', values: '1x10'}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: CairnZoneOffline
+        exp_alerts:
+          - exp_labels: {cairn: a, severity: critical}
+            exp_annotations:
+              summary: "Zones that are offline: 1."
+              runbook: reference/alerts.md#cairnzoneoffline
+      - eval_time: 6m
+        alertname: CairnWitnessOffline
+        exp_alerts:
+          - exp_labels: {cairn: a, severity: warning}
+            exp_annotations:
+              summary: "Witnesses that are offline: 1."
+              runbook: reference/alerts.md#cairnwitnessoffline
+
   - name: a full medium is named
     interval: 1m
     input_series:

@@ -1,5 +1,5 @@
 /*
- * Every acknowledged write survives the loss of any one machine, whatever the network did while it was written.
+ * Every acknowledged write survives the loss of any one machine, or under that rule of any one zone, whatever the network did.
  *
  * Each seed takes a layout of a few machines with several disks. Gateways upload while machines are cut off, slowed down and crashed.
  * Each write is judged at the moment of its acknowledgement. Repair is paused, so that it cannot hide a violation, until every object
@@ -8,6 +8,7 @@
  */
 #include "common/base/mem.h"
 #include "common/cluster/durability.h"
+#include "gateway/data/cluster_map_durability.h"
 #include "gateway/data/cluster_map_links.h"
 #include "tests/sim/lib/cluster_sim.h"
 #include "tests/sim/lib/object_sim.h"
@@ -32,10 +33,19 @@
 struct layout {
     unsigned machine_count;
     unsigned disks[6];
+    const char *zones; /* a letter for each machine, and the rule is that for zones. NULL: there are none */
 };
 
 static const struct layout layouts[] = {
-    { 3, { 2, 2, 2 } }, { 4, { 2, 2, 2, 2 } }, { 3, { 4, 4, 4 } }, { 3, { 2, 4, 3 } }, { 4, { 1, 1, 4, 4 } }, { 6, { 1, 2, 1, 1, 4, 1 } },
+    { 3, { 2, 2, 2 }, NULL },
+    { 4, { 2, 2, 2, 2 }, NULL },
+    { 3, { 4, 4, 4 }, NULL },
+    { 3, { 2, 4, 3 }, NULL },
+    { 4, { 1, 1, 4, 4 }, NULL },
+    { 6, { 1, 2, 1, 1, 4, 1 }, NULL },
+    { 6, { 2, 2, 2, 2, 2, 2 }, "abcabc" },
+    { 6, { 1, 1, 1, 1, 1, 1 }, "abcabc" },
+    { 5, { 2, 2, 2, 4, 2 }, "abcab" },
 };
 
 static struct {
@@ -55,8 +65,13 @@ static void run_ms(unsigned ms)
     env_sim_run_ms(w.cluster.sim, ms);
 }
 
+static enum durability rule_of_world(void)
+{
+    return w.cluster.zones != NULL ? DURABILITY_ZONE : DURABILITY_NODE;
+}
+
 /* The machines are the simulation's own, not those of any cluster map. */
-static bool survives_a_machine(const struct extent *extent)
+static bool survives_its_domain(const struct extent *extent)
 {
     unsigned nodes[GROUP_DISKS_MAX];
     struct spread_place places[CODE_SHARDS_MAX] = { { { 0 } } };
@@ -64,9 +79,10 @@ static bool survives_a_machine(const struct extent *extent)
     (void)cluster_sim_positions(&w.cluster, nodes);
     for (unsigned i = 0; i < shards; i++) {
         places[i].domain[SPREAD_NODE] = (uint16_t)nodes[extent->position[i]];
+        places[i].domain[SPREAD_ZONE] = w.cluster.zones != NULL ? (uint16_t)w.cluster.zones[nodes[extent->position[i]]] : 0;
     }
     const uint64_t durable = ((1U << shards) - 1) & ~extent->missing;
-    return durability_of(places, durable, (struct scheme){ extent->code.k, extent->code.m }) >= DURABILITY_NODE;
+    return durability_of(places, durable, (struct scheme){ extent->code.k, extent->code.m }) >= rule_of_world();
 }
 
 static void expect(bool holds, const char *what)
@@ -84,7 +100,7 @@ static void on_put(struct object_sim *op)
     if (!op->has_failed) {
         w.acknowledged++;
         w.narrow += meta_extent_smaller(&op->written);
-        w.unsafe += !survives_a_machine(&op->written);
+        w.unsafe += !survives_its_domain(&op->written);
     }
 }
 
@@ -104,7 +120,7 @@ static void clients_await(void)
         run_ms(100);
     }
     expect(w.running == 0, "a request never ends");
-    expect(w.unsafe == 0, "a write was acknowledged that would not survive a machine");
+    expect(w.unsafe == 0, "a write was acknowledged that would not survive what the rule promises");
 }
 
 static void on_got(struct object_sim *op)
@@ -133,12 +149,37 @@ static bool runs_on(unsigned host, unsigned machine, bool with_voter)
            (with_voter && machine < CLUSTER_VOTERS && host == machine);
 }
 
+/* Without zones, each machine is a domain by itself. */
+static bool share_domain(unsigned machine, unsigned other)
+{
+    return w.cluster.zones != NULL ? w.cluster.zones[machine] == w.cluster.zones[other] : machine == other;
+}
+
+static bool runs_in_domain(unsigned host, unsigned machine, bool with_voter)
+{
+    for (unsigned other = 0; other < w.cluster.node_count; other++) {
+        if (share_domain(machine, other) && runs_on(host, other, with_voter)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void domain_crash(unsigned machine)
+{
+    for (unsigned other = 0; other < w.cluster.node_count; other++) {
+        if (share_domain(machine, other)) {
+            cluster_sim_node_crash(&w.cluster, other);
+        }
+    }
+}
+
 /* Without the voters, it is a firewall that closes only the storage port: the gateway can still commit. */
 static void machine_cut(unsigned machine, bool with_voters)
 {
     for (unsigned inside = 0; inside < w.cluster.host_count; inside++) {
         for (unsigned outside = with_voters ? 0 : CLUSTER_VOTERS; outside < w.cluster.host_count; outside++) {
-            if (runs_on(inside, machine, with_voters) && !runs_on(outside, machine, with_voters)) {
+            if (runs_in_domain(inside, machine, with_voters) && !runs_in_domain(outside, machine, with_voters)) {
                 net_sim_cut(w.cluster.net, inside, outside, true);
                 net_sim_cut(w.cluster.net, outside, inside, true);
             }
@@ -188,7 +229,11 @@ static void fault_draw(void)
 static void world_open(uint64_t seed, const struct layout *layout)
 {
     memset(&w, 0, sizeof(w));
-    cluster_sim_open_machines(&w.cluster, seed, layout->disks, layout->machine_count, GATEWAYS);
+    cluster_sim_open_machines(&w.cluster, seed, layout->disks, layout->zones, layout->machine_count, GATEWAYS);
+    cluster_map_set_rule(w.cluster.worker->map, rule_of_world());
+    for (unsigned i = 0; i < GATEWAYS; i++) {
+        cluster_map_set_rule(w.cluster.gateways[i]->map, rule_of_world());
+    }
     net_sim_rate(w.cluster.net, 12 * MIB);
     repair_worker_pause(w.cluster.worker->repair, true);
     run_ms(1000);
@@ -197,7 +242,7 @@ static void world_open(uint64_t seed, const struct layout *layout)
 static void each_machine_lose(void)
 {
     for (unsigned machine = 0; machine < w.cluster.node_count; machine++) {
-        cluster_sim_node_crash(&w.cluster, machine);
+        domain_crash(machine);
         objects_read();
         heal();
         run_ms(5000);
@@ -215,7 +260,7 @@ static bool extents_are_whole(void)
             continue;
         }
         expect(cluster_sim_query(&w.cluster, &query, NULL, &op) == ERRC_OK && op.extent.outcome == META_OK, "an extent is unknown");
-        expect(survives_a_machine(&op.extent.extent), "repair has made an extent unsafe");
+        expect(survives_its_domain(&op.extent.extent), "repair has made an extent unsafe");
         are_whole = are_whole && !rebuild_wanted(&op.extent.extent);
         meta_op_release(&op);
     }
@@ -225,7 +270,7 @@ static bool extents_are_whole(void)
 /* It begins while a machine is down, when a wider scheme would be crowded. */
 static void repair_watch(void)
 {
-    cluster_sim_node_crash(&w.cluster, below(w.cluster.node_count));
+    domain_crash(below(w.cluster.node_count));
     run_ms(5000);
     repair_worker_pause(w.cluster.worker->repair, false);
     run_ms(10000);

@@ -41,7 +41,7 @@ static const char *machine_lack(const struct supervised_world *world, const stru
     FOR_EACH_OF (disk, listed->disks, listed->disk_count) {
         online_count += disk->is_online;
     }
-    return online_count == machine->disk_count ? NULL : "a disk is not in service";
+    return online_count == (machine->options.is_witness ? 0 : machine->disk_count) ? NULL : "a disk is not in service";
 }
 
 /* NULL: the cluster is complete. */
@@ -68,7 +68,17 @@ static const char *cluster_lack(struct supervised_world *world)
         machines += machine->is_present;
         voters += view_machine_runs(listed, ROLE_METADATA);
     }
-    return voters == machine_voter_target(machines) ? NULL : "the number of voters is wrong";
+    const struct voter_quota quota = view_voter_quota(&answer.view, machines);
+    FOR_EACH_OF (machine, world->machines, SIM_MACHINES_MAX) {
+        unsigned zone_voters = 0;
+        FOR_EACH_OF (other, world->machines, SIM_MACHINES_MAX) {
+            zone_voters += strcmp(machine->options.zone, other->options.zone) == 0 && other->supervisor.roles[CHILD_VOTER].runs;
+        }
+        if (zone_voters > quota.per_zone) {
+            return "a zone has too many voters";
+        }
+    }
+    return voters == quota.target ? NULL : "the number of voters is wrong";
 }
 
 static void seed_run(const struct seed_loop *loop, struct sim_tally *tally)

@@ -246,7 +246,7 @@ static void storage_tick(struct supervised_world *world, struct sim_machine *mac
         return;
     }
     process->is_ready = true;
-    for (unsigned i = 0; i < machine->disk_count; i++) {
+    for (unsigned i = 0; i < machine->disk_count && !machine->options.is_witness; i++) {
         if (served_disk(machine, i) == 0) {
             continue;
         }
@@ -318,7 +318,8 @@ static void node_describe(const struct supervised_world *world, const struct sim
         .id = node->id,
         .role = node->role,
         .name = listed->name,
-        .zone = "",
+        .zone = machine->options.zone,
+        .is_of_witness = machine->options.is_witness,
         .address = node->role == ROLE_METADATA ? voter_addresses[node->machine] : storage_addresses[node->machine],
         .is_running = runs,
         .votes = node->votes,
@@ -346,6 +347,7 @@ void sim_view_make(struct supervised_world *world, struct sim_machine *leader, s
     struct view_machine next = { .processes = ret->processes, .disks = ret->disks };
     ret->view = (struct cluster_view){ .epoch = map->epoch, .scheme = map->scheme, .machines = ret->machines, .removed = ret->removed };
     ret->view.level = world_has_mirrors(world) ? LEVEL_MIRRORS : LEVEL_MIRRORS - 1;
+    ret->view.has_zone_rule = world_has_zones(world);
     for (unsigned i = 0; i < SIM_MACHINES_MAX; i++) {
         next = (struct view_machine){ sim_names[i], true, next.processes + next.process_count, next.disks + next.disk_count, 0, 0 };
         FOR_EACH_OF (node, map->nodes, map->node_count) {

@@ -327,6 +327,8 @@ static struct machine_record *record_begin(struct supervised_world *world, struc
     *record = (struct machine_record){ .serial = record->serial, .cluster = supervisor->facts.cluster, .wish = "the default" };
     memcpy(record->machine.bytes, world_id_draw(world).bytes, ID_BYTES);
     (void)snprintf(record->name, sizeof(record->name), "%s", sim_names[machine->index]);
+    (void)snprintf(record->zone, sizeof(record->zone), "%s", machine->options.zone);
+    record->is_witness = machine->options.is_witness;
     supervisor->phase = PHASE_ENROLL;
     supervisor->hello.cluster = record->cluster;
     return record;
@@ -341,7 +343,8 @@ static void join_try(struct supervised_world *world, struct sim_machine *machine
         return;
     }
     sim_view_make(world, leader, &supervisor->view);
-    if (entry_admission_check(&supervisor->view.view, sim_names[machine->index], &is_replacement, NULL) != ERRC_OK ||
+    const struct entry_applicant applicant = { sim_names[machine->index], machine->options.zone, machine->options.is_witness };
+    if (entry_admission_check(&supervisor->view.view, applicant, &is_replacement, NULL) != ERRC_OK ||
         (plan->only_as_replacement && !is_replacement)) {
         return;
     }

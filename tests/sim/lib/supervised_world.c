@@ -99,6 +99,7 @@ struct supervised_world *world_create(uint64_t seed, struct sim_tally *tally)
     world->now_ns = NS_PER_SECOND;
     world->tally = tally;
     const unsigned count = world->founder_count = 2 + world_draw(world, 4);
+    static const char *const zones[][SIM_MACHINES_MAX] = { { "a", "b", "c", "a", "b", "c" }, { "a", "a", "a", "b", "c", "b" } };
     const uint32_t repair_wait_s = world_draw(world, 2) == 0 ? 10 : 100000;
     for (unsigned i = 0; i < SIM_MACHINES_MAX; i++) {
         struct sim_machine *machine = &world->machines[i];
@@ -107,6 +108,8 @@ struct supervised_world *world_create(uint64_t seed, struct sim_tally *tally)
         machine->dir_count = machine->disk_count = 1 + world_draw(world, SIM_DIRS_MAX - 1);
         machine->options.machines = &machine->list;
         machine->options.repair_wait_s = repair_wait_s;
+        machine->options.zone = world_has_zones(world) ? zones[seed / 8 % 2][i] : "";
+        machine->options.is_witness = world_has_witness(world) && i == seed / 8 % count;
         FOR_EACH_OF (dir, machine->dirs, machine->disk_count) {
             dir->mounted = world_disk_create(world);
         }
@@ -114,7 +117,7 @@ struct supervised_world *world_create(uint64_t seed, struct sim_tally *tally)
     FOR_EACH_OF (machine, world->machines, count) {
         world_list_set(world, machine);
     }
-    if (world_draw(world, 4) == 0) {
+    if (world_draw(world, 4) == 0 && !world_has_witness(world)) {
         single_server_install(world, &world->machines[world_draw(world, count)]);
     }
     return world;

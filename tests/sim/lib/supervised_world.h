@@ -151,6 +151,16 @@ static inline bool world_has_mirrors(const struct supervised_world *world)
     return world->seed % 4 != 0;
 }
 
+static inline bool world_has_zones(const struct supervised_world *world)
+{
+    return world->seed % 8 == 1;
+}
+
+static inline bool world_has_witness(const struct supervised_world *world)
+{
+    return world->seed % 8 == 5;
+}
+
 extern const char *const sim_names[SIM_MACHINES_MAX];
 extern const char *const sim_paths[SIM_DIRS_MAX];
 

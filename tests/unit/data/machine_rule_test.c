@@ -152,7 +152,7 @@ static void a_write_narrows_then_waits_then_fails(void **state)
     leader_says(1, DISK_FULL, 0);
     leader_says(2, DISK_FULL, 0);
     assert_int_equal(put(SMALL_BYTES), ERRC_NO_SPACE);
-    cluster_map_set_counts_machines(world.map, false);
+    cluster_map_set_rule(world.map, DURABILITY_DISK);
     (void)put(SMALL_BYTES);
     extent_expect(2, 2, 4);
 }
@@ -331,9 +331,9 @@ static void crowded_put(enum disk_state third_machine)
 {
     world_open(3, 4, 1, 4, 2);
     leader_says(2, third_machine, 0);
-    cluster_map_set_counts_machines(world.map, false);
+    cluster_map_set_rule(world.map, DURABILITY_DISK);
     (void)put(SMALL_BYTES);
-    cluster_map_set_counts_machines(world.map, true);
+    cluster_map_set_rule(world.map, DURABILITY_NODE);
     extent_expect(4, 2, 3);
 }
 

@@ -62,6 +62,7 @@ static struct spread_place place_draw(unsigned *seed, unsigned node_count, unsig
 struct writing {
     struct group_site site;
     struct scheme class;
+    enum durability rule;
     bool is_pair;
 };
 
@@ -69,7 +70,7 @@ static struct durability_goal goal_with(const struct writing *writing, uint64_t 
 {
     const struct group_site *site = &writing->site;
     const bool is_lone = writing->is_pair && domains_hit(site->places, usable, SPREAD_NODE) < 2;
-    return durability_goal_of(durability_of_layout(site->places, site->disk_count, writing->class), is_lone);
+    return durability_goal_of(writing->rule, durability_of_layout(site->places, site->disk_count, writing->class), is_lone);
 }
 
 static bool can_write(const void *data, uint64_t left)
@@ -92,6 +93,7 @@ static struct writing writing_draw(unsigned seed)
         site->usable |= (uint64_t)(draw(&seed, 6) > 0) << i;
     }
     writing.is_pair = domains_hit(site->places, (UINT64_C(1) << site->disk_count) - 1, SPREAD_NODE) == 2;
+    writing.rule = draw(&seed, 2) == 0 ? DURABILITY_NODE : DURABILITY_ZONE;
     site->goal = goal_with(&writing, site->usable);
     return writing;
 }
@@ -107,6 +109,7 @@ static void writes_tolerate_exactly_what_is_claimed(void **state)
         const struct loss_tolerance data = write_tolerance_of_data(site, writing.class);
         assert_int_equal(data.disks <= writing.class.m, can_write(&writing, site->usable));
         assert_true(site->goal.required < DURABILITY_NODE || data.nodes > 0);
+        assert_true(site->goal.required < DURABILITY_ZONE || data.zones > 0);
     }
 }
 

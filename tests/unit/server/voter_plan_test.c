@@ -23,6 +23,7 @@ struct model {
         char zone[2];
     } machines[MACHINES_TOP];
     struct node_times refusals;
+    bool has_zone_rule;
 };
 
 static struct node_id id_of(unsigned machine, enum cluster_role role)
@@ -55,7 +56,7 @@ static enum voter_step step_take(struct model *model)
     static const enum seat after[] = {
         [VOTER_STEP_INVITE] = SEAT_STANDBY, [VOTER_STEP_PROMOTE] = SEAT_VOTER, [VOTER_STEP_REMOVE] = SEAT_NONE
     };
-    const struct cluster_view view = { .machines = machines, .machine_count = model->count };
+    const struct cluster_view view = { .machines = machines, .machine_count = model->count, .has_zone_rule = model->has_zone_rule };
     const struct voter_plan plan = voter_plan_make(&view, &overdue, &model->refusals);
     if (plan.step != VOTER_STEP_NONE) {
         struct model_machine *subject = &model->machines[plan.subject->id.bytes[0]];
@@ -136,6 +137,44 @@ static void voters_are_spread_over_zones(void **state)
     assert_int_equal(tally_of(&model).voters, 3);
 }
 
+static void plan_finish(struct model *model)
+{
+    for (unsigned steps = 0; step_take(model) != VOTER_STEP_NONE; steps++) {
+        assert_true(steps < 4 * MACHINES_TOP);
+    }
+}
+
+static void zones_check(const struct model *model)
+{
+    for (unsigned zone = 0; zone < 4; zone++) {
+        unsigned count = 0;
+        for (unsigned i = 0; i < model->count; i++) {
+            count += model->machines[i].seat == SEAT_VOTER && model->machines[i].zone[0] == (char)('a' + zone);
+        }
+        assert_true(2 * count < tally_of(model).voters);
+    }
+}
+
+static void under_the_rule_no_zone_gets_half_of_the_voters(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 2000; round++) {
+        unsigned seed = round;
+        struct model model = { .count = 3 + (unsigned)rand_r(&seed) % (MACHINES_TOP - 2), .has_zone_rule = true };
+        for (unsigned i = 0; i < model.count; i++) {
+            model.machines[i].zone[0] = (char)('a' + (i < 3 ? i : (unsigned)rand_r(&seed) % (1 + round % 4)));
+            model.machines[i].seat = i == 0 ? SEAT_VOTER : (enum seat)(rand_r(&seed) % 3);
+        }
+        plan_finish(&model);
+        zones_check(&model);
+        for (unsigned i = 0; i < model.count; i++) { /* a zone stays offline, and its voters may be replaced */
+            model.machines[i].health = model.machines[i].zone[0] == (char)('a' + round % 3) ? IS_OVERDUE : RUNS;
+        }
+        plan_finish(&model);
+        zones_check(&model);
+    }
+}
+
 static void the_machine_that_declined_longest_ago_is_asked_first(void **state)
 {
     (void)state;
@@ -152,6 +191,7 @@ int main(void)
         cmocka_unit_test(the_plan_ends_with_the_best_voters_and_never_has_too_few),
         cmocka_unit_test(a_voter_is_replaced_only_once_it_is_overdue),
         cmocka_unit_test(voters_are_spread_over_zones),
+        cmocka_unit_test(under_the_rule_no_zone_gets_half_of_the_voters),
         cmocka_unit_test(the_machine_that_declined_longest_ago_is_asked_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
