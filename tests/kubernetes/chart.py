@@ -74,8 +74,8 @@ def chart_renders(_):
     for values, sets in ((EVERYTHING, ["server"]),
                          (EVERYTHING + ",machines=null", ["server"]),  # as after --reuse-values from an older chart
                          (EVERYTHING + ",mode=machines,machines.disks=2,machines.erasure=4+2,zones.enabled=true", ["machine"]),
-                         ("mode=machines,machines.disks=2,machines.witness=true", ["machine"]),
-                         ("mode=machines,machines.disks=2,machines.witness=true,zones.enabled=true", ["machine"]),
+                         (EVERYTHING + ",mode=machines,machines.disks=2,machines.witness=true", ["machine"]),
+                         (EVERYTHING + ",mode=machines,machines.disks=2,machines.witness=true,zones.enabled=true", ["machine"]),
                          (EVERYTHING + ",mode=cluster,storage.replicas=128,storage.disks=256", ["gateway", "storage", "voter"]),
                          (EVERYTHING + ",mode=cluster,zones.enabled=true,tls.voters=true", ["gateway", "storage", "voter"])):
         linted = helm("lint", "--strict", CHART, "--set", values)
