@@ -357,13 +357,14 @@ def service_accounts_with_mc(world):
     equal(rights(lister), ["ok", "AccessDenied"], "a key with a policy")
     info = mc(ann, "user", "svcacct", "info", "m", lister.access)
     equal((info["name"], info["description"], info["expiration"], info["policy"]["Statement"][0]["Action"]),
-          ("lister", "only lists", end, ["s3:ListBucket", "s3:ListBucketVersions"]), "svcacct info")
+          ("lister", "only lists", end, "s3:ListBucket"), "svcacct info, with the policy as it was written")
+    equal(outcome(lister.s3.list_object_versions, Bucket="lake"), "ok", "what that policy also allows in MinIO")
     for who in (lister, ann.session(ann.sts.get_session_token())):
         has(mc(who, "accesskey", "create", "m"), "cairn:IdentityWrite")
     has(mc(Caller(0, verb(up, "key", "create", "ann", "--expires", "1d")), "accesskey", "create", "m"), "a key that expires")
     has(mc(bob, "user", "svcacct", "add", "m", "ann"), "other users' keys")
     for action in ("info", "disable", "rm"):
-        has(mc(bob, "user", "svcacct", action, "m", lister.access), "there is no")
+        has(mc(bob, "user", "svcacct", action, "m", lister.access), "service account is not found")
     has(json.dumps(mc(ann, "accesskey", "ls", "m", "--self")), lister.access)
     mc(ann, "accesskey", "edit", "m", lister.access, "--policy", file_of(world, policy(allow("s3:PutObject"))), "--secret-key", "another-secret")
     lister = Caller(up.port, {"access_key": lister.access, "secret_key": "another-secret"})
