@@ -316,6 +316,15 @@ static void joiner_tend(struct round *round)
     }
 }
 
+/* Even before it has a copy. Otherwise a disk that is lost just after the move would leave a mount point that looks new. */
+static bool is_worth_noting(const struct round *round, const struct dir_facts *dir)
+{
+    if (!dir->mount.is_known || is_unknown(round, dir) || dir->kind == DATA_DIR_ABSENT) {
+        return false;
+    }
+    return dir->voter.state == COPY_WHOLE || own_voter_dir_check(round->facts, &round->state->record, dir, NULL) == ERRC_OK;
+}
+
 static void member_tend(struct round *round, const struct view_process *listed)
 {
     const struct machine_facts *facts = round->facts;
@@ -323,7 +332,7 @@ static void member_tend(struct round *round, const struct view_process *listed)
     const struct dir_facts *dir = &facts->dirs[state->voter.dir];
     record_note(&state->record, dir);
     FOR_EACH_OF (given, facts->dirs, facts->dir_count) {
-        if (given->is_for_metadata && given->voter.state == COPY_WHOLE && given->mount.is_known && !is_unknown(round, given)) {
+        if (given->is_for_metadata && is_worth_noting(round, given)) {
             machine_record_place_set(&state->record, given->path, given->mount.checksum);
         }
     }
