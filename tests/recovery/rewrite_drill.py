@@ -85,7 +85,7 @@ class RewriteDrill:
         self.batch("change-class", bucket, "--class", storage_class, "--all-versions")
 
     def transition(self):
-        bucket, storage_class = self.random.choice(BUCKETS), self.random.choice(["GLACIER_IR", "STANDARD_IA"])
+        bucket, storage_class = self.random.choice(BUCKETS), "GLACIER_IR"  # STANDARD_IA takes objects only after 30 days
         self.choose(bucket, storage_class)
         self.store.run("lifecycle", "add", bucket, "--id", "move", "--transition", "1d", "--storage-class", storage_class,
                        "--endpoint", self.store.url)
