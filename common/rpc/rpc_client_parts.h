@@ -184,7 +184,7 @@ struct rpc_client *client_of_channel(struct rpc_channel *channel);
 /* Whether a call would find a connection. If not, and `connects` is set, one is begun. */
 bool client_is_connected(struct rpc_client *client, bool connects);
 void client_move_now(struct rpc_client *client, char *address); /* takes it */
-/* Makes the frame anew, with so many of the call's payloads. */
+/* Rebuilds the call's frame with its first `payload_count` payloads. */
 MUST_CHECK enum errc client_call_frame(struct client_call *call, unsigned payload_count, struct error *e);
 void client_connected(struct rpc_client *client);
 void client_connect_failed(struct rpc_client *client, const struct error *reason);

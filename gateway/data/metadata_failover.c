@@ -181,7 +181,9 @@ void failover_begin(struct metadata_failover *failover, struct meta_op *op)
     failover->reads += op->is_read ? 1 : 0;
     const unsigned leader = failover->leader;
     op->voter = (uint8_t)(op->is_read ? reader_choose(failover, leader, op, now_ns) : leader);
-    op->call.method = op->voter != leader ? RPC_META_READ : op->call.method;
+    if (op->voter != leader) {
+        op->call.method = RPC_META_READ;
+    }
     sharded_lock_give(&failover->lock, shard);
     attempt(failover, op);
 }
