@@ -266,7 +266,9 @@ def in_cluster(cluster):
     """With so short a day each page is a file. No manifest names less than all; after kill -9 each key is listed once."""
     s3 = cluster.s3()
     equal((s3.make_bucket("bucket").status, s3.make_bucket("reports").status), (200, 200), "make bucket")
-    names = sorted(f"{number % 3}/{number:05}" for number in range(MANY))
+    # A file ends after 7 ms here. A fast machine lists all short keys in that time, but cannot compress a page of these.
+    noise = random.Random(1)
+    names = sorted(f"{number % 3}/{number:05}/{noise.randbytes(400).hex()}" for number in range(MANY))
     fill(cluster.s3, "bucket", names)
     true(any(robbed(cluster, f"robbed{attempt}") for attempt in range(5)), "nobody misses a file")
     for name in "abcde":
