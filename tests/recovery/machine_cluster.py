@@ -89,10 +89,13 @@ class MachineCluster(Cluster):
         name = next(member["name"] for member in self.ask("metadata", "list")["members"] if member["leads"])
         return next(machine for machine in self.nodes if machine.name == name)
 
-    def settle(self):
+    def await_machines(self):
         wanted = {machine.name: ("online", len(machine.disks)) for machine in self.nodes}
         until(lambda: f"the machines are complete: {self.run('machine', 'list', status=None)}",
               lambda: {row["name"]: (row["state"], len(row["disks"])) for row in self.listing()} == wanted, pause_seconds=0.5)
+
+    def settle(self):
+        self.await_machines()
         super().settle()
 
     def replace_disk(self, machine):
@@ -107,6 +110,12 @@ class MachineCluster(Cluster):
         for _ in range(count):
             self.nodes.append(Machine(self))
             self.nodes[-1].start()
+        self.await_machines()  # the store need not be healthy: its standby may have been promoted
+        for machine in self.nodes:
+            machine.ready()
+
+    def add_nodes(self, count):
+        super().add_nodes(count)
         self.settle()
 
     def replace(self, machine):
