@@ -11,6 +11,8 @@ import urllib.parse
 from tests.cli.objects_world import serve
 from tests.harness.any_store import any_store
 from tests.harness.paths import binary
+from tests.harness.server import Server
+from tests.recovery.stores import ok
 from tests.tenants.tenant_world import (account_of, allow, arns, equal, file_of, has, member, policy, run_cases, true, two_tenants, until,
                                         user, verb)
 
@@ -98,6 +100,7 @@ def other_commands():
         ["support", "bundle"], ["token", "create", "--role", "gateway"], ["explain", "lake", "absent" + KEY],
         ["class", "set", "COLD", "--remote", KEY, "--bucket", "tier"], ["metadata", "backup-destinations"],
         ["status", "--verbose"], ["space"], ["machine", "list"], ["compat", "set", "absent" + KEY, "--access", "aws"],
+        ["zone", "list"],
     ]
 
 
@@ -112,7 +115,7 @@ def every_command_escapes_users_text(world):
     store = HostileStore(world)
     showing, others = store.commands_that_show_the_text(), other_commands()
     known = set(re.findall(r"^  ([a-z-]+) ", world.cairn("help", "--all").stdout, re.M))
-    equal(known - WITHOUT_USERS_TEXT - {words[0] for words in showing + others}, {"trace", *OBJECT_COMMANDS},
+    equal(known - WITHOUT_USERS_TEXT - {words[0] for words in showing + others}, {"trace", "export", *OBJECT_COMMANDS},
           "commands that the loop does not run")
     faults = []
     for options in ([], ["--json"]):
@@ -157,6 +160,21 @@ def object_commands_escape_users_text(world):
         status, text = printed(up, *words)
         equal((status, "FORGED" in text, UNSAFE.findall(text)), (wanted, True, []), f"{words} prints {text!r}")
     equal([entry["key"] for entry in json.loads(printed(up, "ls", f"lake/{KEY}", "--json")[1])["entries"]], [KEY], "keys with --json")
+
+
+def an_export_escapes_users_text(world):
+    """It names only the objects that it cannot read."""
+    server = Server(1, world=world).start()
+    s3 = server.s3()
+    ok(s3.make_bucket("lake"))
+    server.run("kms", "key", "create", "off")
+    ok(s3.put("lake", KEY, b"x", {"x-amz-server-side-encryption": "aws:kms", "x-amz-server-side-encryption-aws-kms-key-id": "alias/off"}))
+    server.run("kms", "key", "disable", "alias/off")
+    server.stop()
+    run = subprocess.run([binary(), "export", *server.disks, "--to", os.path.join(world.base, "out")], env=world.environment(),
+                         stdin=subprocess.DEVNULL, capture_output=True, timeout=300, check=False)
+    text = (run.stdout + run.stderr).decode()
+    equal((run.returncode, "FORGED" in text, UNSAFE.findall(text)), (1, True, []), f"the export prints {text!r}")
 
 
 def json_and_policies_keep_their_values(world):
@@ -214,4 +232,5 @@ def usage_names_are_not_formulas(world):
 
 if __name__ == "__main__":
     run_cases("tenant_text", [every_command_escapes_users_text, json_and_policies_keep_their_values, logs_escape_users_text,
-                              csv_cells_are_not_formulas, usage_names_are_not_formulas, object_commands_escape_users_text])
+                              csv_cells_are_not_formulas, usage_names_are_not_formulas, object_commands_escape_users_text,
+                              an_export_escapes_users_text])
