@@ -117,7 +117,11 @@ static uint64_t used_bytes(struct limited_dir *dir, int fd, const struct env_spa
     const uint64_t now_ns = env_now_ns(env_real());
     const bool has_rested = now_ns - dir->walk_ended_ns >= dir->walk_took_ns * rest_factor;
     if (dir->walk_ended_ns == 0 || (has_rested && dir->walk_free_bytes != space->free_bytes)) {
-        dir->used_bytes = bytes_left(tree_bytes(fd, "."), dir_ballast_bytes(fd));
+        uint64_t file_bytes = 0;
+        if (!tree_bytes_add(fd, ".", &file_bytes)) {
+            return dir->used_bytes; /* the next measurement tries again */
+        }
+        dir->used_bytes = bytes_left(file_bytes, dir_ballast_bytes(fd));
         dir->walk_free_bytes = space->free_bytes;
         dir->walk_ended_ns = env_now_ns(env_real());
         dir->walk_took_ns = dir->walk_ended_ns - now_ns;
@@ -229,7 +233,11 @@ static void hidden_follow(struct limited_dir *dir, int fd)
 static void hidden_learn(struct limited_dir *dir, int fd, uint64_t ballast_bytes)
 {
     const uint64_t kept_bytes = ballast_bytes / 2 / DIR_BALLAST_STEP_BYTES * DIR_BALLAST_STEP_BYTES;
-    dir->hidden_bytes = bytes_left(tree_bytes(fd, "."), dir->has_hidden_limit ? ballast_bytes : kept_bytes);
+    uint64_t file_bytes = 0;
+    if (!tree_bytes_add(fd, ".", &file_bytes)) {
+        return; /* a limit that is too low would stay, so the next refusal tries again */
+    }
+    dir->hidden_bytes = bytes_left(file_bytes, dir->has_hidden_limit ? ballast_bytes : kept_bytes);
     dir_ballast_shrink(fd, kept_bytes);
     env_real()->vt->commit_frees(env_real(), dir->path);
     dir->has_hidden_limit = true;

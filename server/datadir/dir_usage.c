@@ -81,17 +81,20 @@ static json_t *figures_read(int dir, const char *path)
         (!dir_limit_view(path, &view) && !dir_pool_find(path, &view.pool))) {
         return NULL;
     }
-    uint64_t database_bytes = 0;
+    uint64_t database_bytes = 0, segment_bytes = 0;
     for (size_t i = 0; i < sizeof(databases) / sizeof(databases[0]); i++) {
-        database_bytes += tree_bytes(dir, databases[i]);
+        if (!tree_bytes_add(dir, databases[i], &database_bytes)) {
+            return NULL;
+        }
     }
+    const bool knows_segments = has_few_segments(dir) && tree_bytes_add(dir, "segments", &segment_bytes);
     const uint64_t block_bytes = (uint64_t)filesystem.f_frsize;
     const bool is_whole = space.total_bytes == filesystem.f_blocks * block_bytes;
     const uint64_t unused_bytes = space.free_bytes + (is_whole ? (filesystem.f_bfree - filesystem.f_bavail) * block_bytes : 0);
-    json_t *figures = json_pack(
-        "{s:I,s:I,s:I,s:I,s:o*,s:s*}", "size_bytes", (json_int_t)space.total_bytes, "unused_bytes", (json_int_t)unused_bytes,
-        "available_bytes", (json_int_t)space.free_bytes, "database_bytes", (json_int_t)database_bytes, "segment_bytes",
-        has_few_segments(dir) ? json_integer((json_int_t)tree_bytes(dir, "segments")) : NULL, "limit", dir_limit_kind_name(view.kind));
+    json_t *figures =
+        json_pack("{s:I,s:I,s:I,s:I,s:o*,s:s*}", "size_bytes", (json_int_t)space.total_bytes, "unused_bytes", (json_int_t)unused_bytes,
+                  "available_bytes", (json_int_t)space.free_bytes, "database_bytes", (json_int_t)database_bytes, "segment_bytes",
+                  knows_segments ? json_integer((json_int_t)segment_bytes) : NULL, "limit", dir_limit_kind_name(view.kind));
     names_add(&view.pool, figures);
     return figures;
 }

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
@@ -146,6 +147,24 @@ static void only_a_refusal_beside_free_space_is_a_hidden_limit(void **state)
     }
 }
 
+static void no_limit_is_learned_from_files_that_cannot_be_counted(void **state)
+{
+    (void)state;
+    (void)unlinkat(root_fd, DIR_BALLAST_LIMIT_NAME, 0);
+    mock_free_percent = 50;
+    assert_int_equal(dir_ballast_grow(root_fd), 0);
+    const int first_free_fd = dup(root_fd);
+    (void)close(first_free_fd);
+    struct rlimit usual;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){ (rlim_t)first_free_fd + 2, usual.rlim_max }), 0); /* none for a subfolder */
+    const bool has_room = dir_limit_refused(root);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+    assert_false(has_room);
+    assert_int_equal(dir_ballast_limit_stamp(root_fd), 0);
+    assert_true(dir_limit_refused(root));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -154,6 +173,7 @@ int main(void)
         cmocka_unit_test(only_some_file_systems_may_hide_a_limit),
         cmocka_unit_test(a_damaged_limit_leaves_no_room),
         cmocka_unit_test(only_a_refusal_beside_free_space_is_a_hidden_limit),
+        cmocka_unit_test(no_limit_is_learned_from_files_that_cannot_be_counted),
     };
     return cmocka_run_group_tests(tests, mock_make, mock_remove);
 }
