@@ -8,12 +8,18 @@
 json_t *json_setting_get(struct service_context *process, const char *name, struct error *e)
 {
     META_CALL(call);
-    json_t *value = NULL;
-    enum errc rc = meta_call_setting(process, &call, name, e);
-    if (rc == ERRC_OK && call.op.setting.outcome == META_OK) {
-        value = json_loadb((const char *)call.op.setting.value.data, call.op.setting.value.len, 0, NULL);
+    if (meta_call_setting(process, &call, name, e) != ERRC_OK) {
+        return NULL;
     }
-    return rc == ERRC_OK && value == NULL ? json_object() : value;
+    const struct meta_setting_reply *setting = &call.op.setting;
+    if (setting->outcome != META_OK || setting->value.len == 0) {
+        return json_object();
+    }
+    json_t *value = json_loadb((const char *)setting->value.data, setting->value.len, JSON_ALLOW_NUL, NULL);
+    if (value == NULL) {
+        (void)error_set(e, ERRC_CORRUPT, "the setting '%s' is malformed", name);
+    }
+    return value;
 }
 
 enum errc json_setting_put(struct service_context *process, const char *name, json_t *value, struct error *e)

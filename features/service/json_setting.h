@@ -19,7 +19,7 @@
 
 struct service_context;
 
-/* Gives an object, which is empty if the setting does not exist; NULL with `e` set: the metadata service does not answer. */
+/* Gives an object, which is empty if the setting does not exist; NULL with `e` set: it is unknown or malformed. */
 json_t *json_setting_get(struct service_context *process, const char *name, struct error *e);
 /* Takes the value. */
 MUST_CHECK enum errc json_setting_put(struct service_context *process, const char *name, json_t *value, struct error *e);

@@ -18,6 +18,7 @@
 #include "server/cluster/fork_watch.h"
 #include "server/cluster/https_expiry.h"
 #include "server/cluster/links/failing_links.h"
+#include "server/cluster/machine_json.h"
 #include "server/cluster/medium_room.h"
 #include "server/cluster/roles/server_background.h"
 #include "server/cluster/stripe_strength.h"
@@ -132,13 +133,23 @@ static void codes_add(struct server *server, const struct meta_cluster_reply *ma
     }
 }
 
-static json_t *setting_flag_json(struct server *server, const char *name, const char *member)
+/* Each of these is a problem when it is true, so one that cannot be read must not be shown as false. */
+static enum errc unfinished_work_add(struct server *server, json_t *status, struct error *e)
 {
-    struct error e = ERROR_INIT;
-    json_t *setting = json_setting_get(&server->context, name, &e);
-    const bool is_set = json_is_true(json_object_get(setting, member));
-    json_decref(setting);
-    return json_boolean(is_set);
+    struct upkeep_setting upkeep;
+    if (upkeep_setting_get(server, &upkeep, e) != ERRC_OK) {
+        return e->code;
+    }
+    json_auto_t *restore = json_setting_get(&server->context, SETTING_RESTORE, e);
+    json_auto_t *keys = restore != NULL ? json_setting_get(&server->context, SETTING_RESTORED_KEYS, e) : NULL;
+    if (keys == NULL) {
+        return e->code;
+    }
+    (void)json_object_update_new(status, json_pack("{s:b,s:b,s:b,s:b,s:b}", "repair_paused", upkeep.repair_paused, "needs_salvage",
+                                                   member_flag(restore, "needs_salvage"), "salvage_is_automatic",
+                                                   member_flag(restore, "automatic"), "shards_kept", member_flag(restore, "shards_kept"),
+                                                   "kms_keys_pending", member_flag(keys, "pending")));
+    return ERRC_OK;
 }
 
 static unsigned refused_disk_count(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard)
@@ -306,11 +317,10 @@ static json_t *ignored_restriction_json(void)
 enum errc status_facts_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_reports *heard, json_t *status,
                            struct error *e)
 {
-    struct upkeep_setting upkeep;
+    if (unfinished_work_add(server, status, e) != ERRC_OK) {
+        return e->code;
+    }
     struct error ignored = ERROR_INIT;
-    const bool is_paused = upkeep_setting_get(server, &upkeep, &ignored) == ERRC_OK && upkeep.repair_paused;
-    (void)json_object_set_new(status, "repair_paused", json_boolean(is_paused));
-    error_clear(&ignored);
     (void)json_object_set_new(status, "public_acl_buckets", admin_compat_public_grants(server, &ignored));
     (void)json_object_set_new(status, "disks_away", admin_disks_away_json(server, map));
     codes_add(server, map, status);
@@ -321,10 +331,6 @@ enum errc status_facts_add(struct server *server, const struct meta_cluster_repl
     (void)json_object_set_new(status, "recovery_file_exported", json_boolean(admin_recovery_is_exported(server)));
     (void)json_object_set_new(status, "restriction_ignored", ignored_restriction_json());
     (void)json_object_set_new(status, "https_expiring", https_expiry_json(server, map));
-    (void)json_object_set_new(status, "needs_salvage", setting_flag_json(server, SETTING_RESTORE, "needs_salvage"));
-    (void)json_object_set_new(status, "salvage_is_automatic", setting_flag_json(server, SETTING_RESTORE, "automatic"));
-    (void)json_object_set_new(status, "shards_kept", setting_flag_json(server, SETTING_RESTORE, "shards_kept"));
-    (void)json_object_set_new(status, "kms_keys_pending", setting_flag_json(server, SETTING_RESTORED_KEYS, "pending"));
     json_t *restore = backup_view_restore_json(server, e);
     if (restore == NULL) {
         return e->code;
