@@ -319,7 +319,7 @@ static bool is_selected(const struct walk *walk, struct slice bucket)
 /* After a complete export the disks may be erased, and MinIO's files with them. */
 static enum errc minio_remains_report(struct walk *walk, struct error *e)
 {
-    static const char reason[] = "MinIO's files of this bucket are on these disks, and the store has no finished import of them";
+    static const char reason[] = "MinIO's files of this bucket are on these disks, and the store has no verified import of them";
     struct error why = ERROR_INIT;
     json_auto_t *names = json_array();
     if (minio_remains_list(walk->store, names, &why) != ERRC_OK) {

@@ -60,7 +60,7 @@ static enum errc import_find(struct stopped_store *store, struct slice bucket, b
     *ret_is_imported = reply->outcome == META_OK && reply->count > 0 &&
                        meta_migration_decode(reply->documents[0].value, &record) == ERRC_OK &&
                        slice_equal_str(record.remote, LOCAL_SOURCE_REMOTE) && migration_notes_decode(record.detail, &notes) == ERRC_OK &&
-                       !notes.is_abandoned;
+                       !notes.is_abandoned && !notes.is_forced;
     return ERRC_OK;
 }
 

@@ -161,7 +161,7 @@ def an_export_finds_the_store_beside_minio(world):
 
 def an_export_names_buckets_that_only_minio_has(world):
     minio = DrivesMinio(world, 1, has_key=False)
-    for bucket in ("abandoned", "finished"):
+    for bucket in ("abandoned", "finished", "forced"):
         minio.boto.create_bucket(Bucket=bucket)
         minio.boto.put_object(Bucket=bucket, Key="old", Body=b"bytes")
     minio.stop()
@@ -174,15 +174,16 @@ def an_export_names_buckets_that_only_minio_has(world):
         return buckets
     (minio.drives[0] / "Old_Name").mkdir()
     equal(world.spawn(minio.drives, env=minio.shared_variables()).wait_for_end(), 1, "the exit status of the first start")
-    equal(missing(), ["Old_Name", "abandoned", "finished"], "what is missing after a refused first start")
+    equal(missing(), ["Old_Name", "abandoned", "finished", "forced"], "what is missing after a refused first start")
     (minio.drives[0] / "Old_Name").rmdir()
     up = minio.cairn()
     up.ask("migrate", "abandon", REMOTE, "abandoned", "--force")
+    up.ask("migrate", "finish", REMOTE, "forced", "--force")
     up.ask("migrate", "start", REMOTE, "finished", "--wait")
     up.ask("migrate", "verify", REMOTE, "finished")
     up.ask("migrate", "finish", REMOTE, "finished")
     up.stop()
-    equal([missing(), missing("--only", "finished")], [["abandoned"], []], "what is missing after the import")
+    equal([missing(), missing("--only", "finished")], [["abandoned", "forced"], []], "what is missing after the import")
     shutil.rmtree(minio.drives[0] / ".minio.sys")
     equal(missing(), [], "what is missing without MinIO")
 

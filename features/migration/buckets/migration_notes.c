@@ -4,7 +4,7 @@
 
 #define NOTES_VERSION 1
 
-enum { NOTES_ABANDONED = 1, NOTES_DOUBTS_CONTENTS = 2, NOTES_COMPARED_BYTES = 4 };
+enum { NOTES_ABANDONED = 1, NOTES_DOUBTS_CONTENTS = 2, NOTES_COMPARED_BYTES = 4, NOTES_FORCED = 8 };
 
 void migration_notes_encode(struct enc *enc, const struct migration_notes *in)
 {
@@ -12,7 +12,7 @@ void migration_notes_encode(struct enc *enc, const struct migration_notes *in)
     enc_uint(enc, in->copy_job);
     enc_uint(enc, in->verify_job);
     enc_u8(enc, (uint8_t)((in->is_abandoned ? NOTES_ABANDONED : 0) | (in->doubts_contents ? NOTES_DOUBTS_CONTENTS : 0) |
-                          (in->has_compared_bytes ? NOTES_COMPARED_BYTES : 0)));
+                          (in->has_compared_bytes ? NOTES_COMPARED_BYTES : 0) | (in->is_forced ? NOTES_FORCED : 0)));
     enc_bytes(enc, in->held_rules);
     enc_bytes(enc, in->left_out);
 }
@@ -27,6 +27,7 @@ enum errc migration_notes_decode(struct slice bytes, struct migration_notes *ret
     ret->verify_job = dec_uint(&dec);
     const unsigned flags = dec_u8(&dec);
     ret->is_abandoned = (flags & NOTES_ABANDONED) != 0;
+    ret->is_forced = (flags & NOTES_FORCED) != 0;
     ret->doubts_contents = (flags & NOTES_DOUBTS_CONTENTS) != 0;
     ret->has_compared_bytes = (flags & NOTES_COMPARED_BYTES) != 0;
     ret->held_rules = dec_bytes(&dec);

@@ -12,6 +12,7 @@
 struct migration_notes {
     uint64_t copy_job, verify_job; /* the newest of each; 0: none */
     bool is_abandoned;
+    bool is_forced;          /* it was finished with --force, so the source may have more */
     bool doubts_contents;    /* a comparison of the contents has failed or was forgotten, and none has been clean since */
     bool has_compared_bytes; /* such a comparison was clean, and no copy has run since */
     struct slice held_rules; /* held_rules.h */

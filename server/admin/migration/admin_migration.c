@@ -214,6 +214,7 @@ static unsigned finish(const struct admin_query *query, struct migration_view *v
         return finish_checked(view, e);
     }
     refuted_proof_forget(view);
+    view->notes.is_forced = true;
     return migration_end(view, META_MIGRATION_FINISH, false, e);
 }
 
