@@ -55,9 +55,12 @@ void restore_sources_put(struct restore_sources *sources, struct restore_source 
             return;
         }
     }
-    if (sources->facts.count < SOURCES_MAX) {
-        sources->list[sources->facts.count++] = source;
+    const size_t room = source.is_named ? SOURCES_MAX : SOURCES_MAX - 1;
+    if (sources->facts.count >= room) {
+        sources->is_truncated = true;
+        return;
     }
+    sources->list[sources->facts.count++] = source;
 }
 
 /* ---- voters ---- */
@@ -432,6 +435,11 @@ void restore_sources_print(const struct restore_sources *sources)
 
 enum errc restore_sources_judge(const struct restore_sources *sources, struct error *e)
 {
+    if (sources->is_truncated && !sources->loaded->is_named && !sources->facts.accepts_missing) {
+        return error_set(e, ERRC_LIMIT,
+                         "nothing was changed: there are more copies than can be compared, so a newer one may be unlisted. "
+                         "Choose one with --backup, or add --partial");
+    }
     const struct source_verdict verdict = source_judge(&sources->facts, sources->loaded);
     switch (verdict.ruling) {
     case SOURCE_TAKE:

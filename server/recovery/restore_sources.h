@@ -11,6 +11,7 @@ struct restore_sources {
     struct restore_session *session;
     struct restore_source list[SOURCES_MAX];
     struct source_facts facts; /* of the list */
+    bool is_truncated;         /* some did not fit. The last place is kept for the named one */
     struct restore_source *loaded;
     const char *wanted; /* the name that --backup gives, unless it is one at --from */
     uint32_t surveyed_disk_count;
