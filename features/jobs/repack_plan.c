@@ -116,11 +116,12 @@ static void scan_continue(struct job_round *round)
     job_call_query(round->caller, &plan->call, &query, on_page, round);
 }
 
-static void plan_look(struct job_round *round)
+/* Until a restore is finished, a salvage or another history may need the bytes that this metadata takes for unused. */
+static void on_leftovers(struct meta_op *op)
 {
+    struct job_round *round = op->data;
     struct plan *plan = round->state;
-    const bool is_due = plan->is_scanning || (round->now_ms >= plan->next_scan_ms && !round->is_repacking);
-    if (!is_due || !round->is_short_of_space || job_round_level(round) < LEVEL_REWRITES) {
+    if (op->status != ERRC_OK || (op->setting.outcome == META_OK && op->setting.value.len > 0)) {
         job_round_next(round);
         return;
     }
@@ -131,6 +132,18 @@ static void plan_look(struct job_round *round)
     plan->is_scanning = true;
     plan->page_count = 0;
     scan_continue(round);
+}
+
+static void plan_look(struct job_round *round)
+{
+    struct plan *plan = round->state;
+    const bool is_due = plan->is_scanning || (round->now_ms >= plan->next_scan_ms && !round->is_repacking);
+    if (!is_due || !round->is_short_of_space || job_round_level(round) < LEVEL_REWRITES) {
+        job_round_next(round);
+        return;
+    }
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_LEFTOVERS) };
+    job_call_query(round->caller, &plan->call, &query, on_leftovers, round);
 }
 
 static void plan_end(struct job_round *round)

@@ -261,7 +261,7 @@ def ranges_of_the_last_release_are_shown_and_repacked(world):
     server.insist("fsck")
 
 
-def repack_when_short(store):
+def repack_when_short(store, is_restored=False):
     store.run("class", "set", "STANDARD", "4+2")
     ok(store.s3().make_bucket("bucket"))
     bodies = {}
@@ -269,8 +269,18 @@ def repack_when_short(store):
         bodies |= keep_ranges(store, "bucket", {f"range{number}": (number, MIB)})
     time.sleep(3)  # the planner has several rounds
     near(parts_of(settled_space(store))["partly_used"], 8 * 15 * MIB * 1.5, MIB, "what is held while there is room")
+    if is_restored:
+        store.await_backup()
+        store.lose_voters()
+        store.restore_from_disks()
+        store.finish()
     for disk in store.disks:
         take_space(disk, 13)
+    if is_restored:
+        until("space is short", lambda: max(available_shares(store)) < 0.2)
+        time.sleep(8)  # the map learns of it, and the planner has several rounds
+        equal([job for job in store.ask("job", "list")["jobs"] if job["kind"] == "repack"], [], "repacks before the discard")
+        store.finish("--discard")
     until("the space has come back", lambda: min(available_shares(store)) > 0.25 and not store.ask("space")["partly_used"], pause_seconds=1)
     check_bodies(store, "bucket", bodies)
 
@@ -281,6 +291,10 @@ def a_server_repacks_when_space_is_short(world):
 
 def three_machines_repack_when_space_is_short(world):
     repack_when_short(UnequalMachines(world, [150] * 6))
+
+
+def no_repack_begins_until_a_restore_is_discarded(world):
+    repack_when_short(UnequalMachines(world, [150] * 6), is_restored=True)
 
 
 def the_speed_test_counts_dead_bytes_as_free(world):
@@ -302,4 +316,5 @@ if __name__ == "__main__":
         workers_keep_the_rule_below_its_level, a_class_move_follows_an_upgrade, an_upgrade_leaves_room_for_clients,
         a_canceled_job_counts_its_last_page, a_small_range_is_copied_not_shared, ranges_of_the_last_release_are_shown_and_repacked,
         a_server_repacks_when_space_is_short, three_machines_repack_when_space_is_short, the_speed_test_counts_dead_bytes_as_free,
+        no_repack_begins_until_a_restore_is_discarded,
     ])
