@@ -86,6 +86,9 @@ static void format_repair_change(const json_t *json)
     (void)printf("%s %s marked as failed; %s, %s, %s rebuilt elsewhere.\n", COUNT_OF(format_number(json, "disks_given_up"), "disk"),
                  format_flag(json, "dry_run") ? "would be" : verb, COUNT_OF(format_number(json, "shards_to_rebuild"), "shard"),
                  format_bytes(format_number(json, "bytes_to_rebuild"), amount), format_flag(json, "dry_run") ? "would be" : "will be");
+    if (format_number(json, "shards_to_rebuild") > 0) {
+        (void)printf("A shard stays missing if every other disk has a shard of the same data, or is full: see 'cairn status'.\n");
+    }
     if (format_number(json, "unreadable_extents") > 0) {
         (void)printf("%s too few shards left to be rebuilt. Bring these disks back online to recover the data.\n",
                      COUNT_WITH(format_number(json, "unreadable_extents"), "extent has", "extents have"));
