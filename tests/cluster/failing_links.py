@@ -83,6 +83,19 @@ def a_gateway_without_the_leader_is_named(world):
         await_health(cluster, "gateway1", 200)
 
 
+def no_other_machine_may_stop_while_a_link_is_down(world):
+    with proxied_cluster(world, voters=1, gateways=2) as cluster:
+        cluster.begin("4+2")
+        cluster.await_put("old")
+        cluster.run("machine", "ok-to-stop", "node2", "--wait", "120s")
+        cluster.links.harm(DROP, [("gateway1", "node1")])
+        await_outages(cluster, [("gateway1", "node1")])
+        has(cluster.run("machine", "ok-to-stop", "node2", code=1), "gateway1 cannot reach node1")
+        cluster.run("machine", "ok-to-stop", "gateway1")
+        cluster.links.heal()
+        cluster.run("machine", "ok-to-stop", "node2", "--wait", "120s")
+
+
 def a_process_that_was_stopped_is_no_failing_link(world):
     with proxied_cluster(world) as cluster:
         cluster.begin("4+2")
@@ -138,4 +151,5 @@ def a_half_upgraded_cluster_reports_what_it_can(world):
 
 if __name__ == "__main__":
     run("failing_links", a_gateway_without_storage_nodes_is_named, a_gateway_without_the_leader_is_named,
-        a_process_that_was_stopped_is_no_failing_link, links_that_only_repair_needs_are_named, a_half_upgraded_cluster_reports_what_it_can)
+        a_process_that_was_stopped_is_no_failing_link, links_that_only_repair_needs_are_named, a_half_upgraded_cluster_reports_what_it_can,
+        no_other_machine_may_stop_while_a_link_is_down)

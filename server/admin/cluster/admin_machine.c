@@ -5,6 +5,7 @@
 #include "server/admin/cluster/machine_guards.h"
 #include "server/admin/cluster/machine_view.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/links/failing_links.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -192,6 +193,42 @@ static void gateway_reasons_add(const struct machine_request *request, json_t *r
     }
 }
 
+static bool would_stop(const struct machine_request *request, const struct meta_node *node)
+{
+    FOR_EACH_IN (machine, request->view, "machines") {
+        if (slice_equal_str(node->name, member_text(machine, "name"))) {
+            return is_meant(request, machine);
+        }
+    }
+    return false;
+}
+
+struct outage_search {
+    const struct machine_request *request;
+    const struct meta_node *from, *to; /* NULL: none was found */
+};
+
+static void on_outage(void *data, const struct meta_node *from, const struct meta_node *to)
+{
+    struct outage_search *search = data;
+    if (!would_stop(search->request, from) && !would_stop(search->request, to)) {
+        search->from = from;
+        search->to = to;
+    }
+}
+
+/* The other checks assume that the processes which remain can reach each other. */
+static void link_reasons_add(const struct machine_request *request, json_t *reasons)
+{
+    struct outage_search search = { .request = request };
+    failing_links_walk_outages(request->query->server, request->map, on_outage, &search);
+    if (search.from != NULL) {
+        (void)json_array_append_new(reasons, json_sprintf("%.*s cannot reach %.*s: see 'cairn status'", (int)search.from->name.len,
+                                                          (const char *)search.from->name.data, (int)search.to->name.len,
+                                                          (const char *)search.to->name.data));
+    }
+}
+
 static enum errc storage_reasons_add(const struct machine_request *request, json_t *reasons, struct error *e)
 {
     struct server *server = request->query->server;
@@ -223,6 +260,7 @@ static unsigned stop_judge(const struct machine_request *request, json_t **ret_j
     json_auto_t *reasons = json_array();
     voter_reasons_add(request, reasons);
     gateway_reasons_add(request, reasons);
+    link_reasons_add(request, reasons);
     if ((request->is_zone || request->storage != NULL) && storage_reasons_add(request, reasons, e) != ERRC_OK) {
         return 503;
     }

@@ -12,6 +12,8 @@ struct search {
     struct failing_links found;
     unsigned link_count;
     json_t *links, *gateways;
+    outage_see *see; /* may be NULL */
+    void *see_data;
 };
 
 static const struct meta_node *member_find(const struct meta_cluster_reply *map, struct node_id id)
@@ -23,7 +25,11 @@ static const struct meta_node *member_find(const struct meta_cluster_reply *map,
 static void link_add(struct search *search, const struct meta_node *from, const struct meta_node *to, uint8_t trouble)
 {
     const bool is_for_repair = from->role == ROLE_STORAGE_NODE && to->role == ROLE_STORAGE_NODE;
-    search->found.hinders_service |= link_trouble_is_outage(trouble) && !is_for_repair;
+    const bool hinders_service = link_trouble_is_outage(trouble) && !is_for_repair;
+    if (hinders_service && search->see != NULL) {
+        search->see(search->see_data, from, to);
+    }
+    search->found.hinders_service |= hinders_service;
     search->link_count++;
     if (search->found.counts[trouble]++ >= LISTED_MAX) {
         return;
@@ -80,4 +86,11 @@ struct failing_links failing_links_find(struct server *server, const struct meta
         json_number_set(status, "failing_gateway_count", search.found.gateway_count);
     }
     return search.found;
+}
+
+void failing_links_walk_outages(struct server *server, const struct meta_cluster_reply *map, outage_see *see, void *data)
+{
+    json_auto_t *links = json_array(), *gateways = json_array();
+    struct search search = { .map = map, .leader = server->node_id, .links = links, .gateways = gateways, .see = see, .see_data = data };
+    link_watch_walk(server->cluster->link_watch, on_report, &search);
 }

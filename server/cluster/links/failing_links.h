@@ -18,4 +18,8 @@ struct failing_links {
 /* If `status` is not NULL, it gets the lists and their counts. */
 struct failing_links failing_links_find(struct server *server, const struct meta_cluster_reply *map, json_t *status);
 
+typedef void outage_see(void *data, const struct meta_node *from, const struct meta_node *to);
+/* Each link that is down and that requests may need. */
+void failing_links_walk_outages(struct server *server, const struct meta_cluster_reply *map, outage_see *see, void *data);
+
 #endif
