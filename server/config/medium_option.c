@@ -2,6 +2,9 @@
 
 #include "common/base/medium.h"
 #include "server/config/dir_value.h"
+#include "server/config/supervision.h"
+
+#include <string.h>
 
 static enum errc value_medium(const char *value, uint8_t *ret_medium, struct error *e)
 {
@@ -25,6 +28,12 @@ enum errc medium_option_check(const struct server_options *options, struct error
 
 uint8_t medium_option_find(const struct server_options *options, const char *path)
 {
+    const struct supervision *shared = options->supervision;
+    for (unsigned i = 0; shared != NULL && i < shared->dir_count; i++) {
+        if (strcmp(shared->dirs[i], path) == 0) {
+            return shared->dir_media[i];
+        }
+    }
     uint8_t medium = MEDIUM_ANY;
     return value_medium(dir_value_find(options->media, options->media_count, path), &medium, NULL) == ERRC_OK ? medium : MEDIUM_ANY;
 }

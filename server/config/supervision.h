@@ -69,7 +69,9 @@ struct supervision {
 
     unsigned dir_count;
     char dirs[SERVER_ALL_DIRS_MAX][PATH_MAX];
-    uint64_t dir_cap_bytes[SERVER_ALL_DIRS_MAX]; /* --dir-limit names directories as they were given, and these have been resolved */
+    /* --dir-limit and --medium name directories as they were given, and these have been resolved. */
+    uint64_t dir_cap_bytes[SERVER_ALL_DIRS_MAX];
+    uint8_t dir_media[SERVER_ALL_DIRS_MAX];
 };
 
 static inline bool supervision_serves_restore(const struct supervision *supervision)

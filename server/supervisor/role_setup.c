@@ -4,6 +4,7 @@
 #include "common/io/log.h"
 #include "server/cluster/cluster.h"
 #include "server/config/dir_limit_option.h"
+#include "server/config/medium_option.h"
 #include "server/datadir/recovery_file.h"
 #include "server/supervisor/dir_access.h"
 #include "server/supervisor/leader_calls.h"
@@ -116,6 +117,7 @@ static void shared_fill(struct supervisor *supervisor, enum child_role role, str
         }
         if (role != CHILD_STORAGE || !dir_hangs(dir)) {
             shared->dir_cap_bytes[shared->dir_count] = dir_limit_option_find(supervisor->options, supervisor->options->dirs[i]);
+            shared->dir_media[shared->dir_count] = medium_option_find(supervisor->options, supervisor->options->dirs[i]);
             (void)snprintf(shared->dirs[shared->dir_count++], PATH_MAX, "%s", dir->path);
         }
     }

@@ -22,6 +22,7 @@ from tests.recovery.stores import MIB, Single, ok, run_cases, says
 
 GIB = 1 << 30
 CLONE_NEWNS = 0x20000
+HIDDEN = "df does not show"
 
 
 def shell(*words):
@@ -153,14 +154,17 @@ def separate_file_systems_are_separate_disks(world):
 
 def fill_until_named(model, size, cause):
     """A checkpoint or a compaction may make room again after a refusal."""
-    store = model.store
+    store, database_may_be_first = model.store, cause == HIDDEN
 
     def advice():
         status = store.ask("status")
         return {row["id"]: row["text"] for row in status["problems"] + status["notices"]}
 
     def is_named():
-        equal(fill(model, size), 507, f"the refusal of {size} bytes")
+        refusal = fill(model, size)
+        if refusal == 503 and database_may_be_first and "Disk quota exceeded" in store.log():
+            return False  # the manual's short outage, which must end by itself
+        equal(refusal, 507, f"the refusal of {size} bytes")
         return cause in advice().get("space_limit", "")
     until(lambda: f"the status names {cause}: {advice()}", is_named)
     equal({disk["state"] for disk in store.ask("disk", "list")["disks"]} - {"online", "full"}, set(), "the states of failed disks")
@@ -216,7 +220,7 @@ def raise_hidden_quota(server):
 
 def a_server_survives_a_hidden_quota(world):
     server = in_a_subvolume(world, set_hidden_quota, "150M")
-    assert_survives_limit(server, server.up, "df does not show")
+    assert_survives_limit(server, server.up, HIDDEN)
     raise_hidden_quota(server)
     until("the larger quota is used", lambda: server.s3().put("plain", "large", os.urandom(160 * MIB)).status == 200)
 
@@ -231,7 +235,7 @@ def the_metadata_survives_a_hidden_quota(world):
     def await_compaction():
         until("the metadata has shrunk", lambda: metadata_bytes(server.disks[0]) < 4 * MIB, 180)
     server = in_a_subvolume(world, set_hidden_quota, "60M")
-    assert_survives_limit(server, server.up, "df does not show", sizes=(3500,), make_room=await_compaction)
+    assert_survives_limit(server, server.up, HIDDEN, sizes=(3500,), make_room=await_compaction)
 
 
 def a_server_stops_at_its_cap(world):
@@ -302,7 +306,7 @@ def a_cap_in_the_file_names_a_directory_as_it_was_given(world):
         (machine.home / "link").symlink_to(machine.home)
         machine.disks = [machine.home / "link" / "d1", machine.home / "d2"]
         (machine.home / "cairn.ini").write_text(f"[server]\ndir-limit = 128MiB\ndir-limit = 256MiB:{machine.disks[0]}\n")
-        machine.options.extend(["--config", machine.home / "cairn.ini"])
+        machine.options.extend(["--config", machine.home / "cairn.ini", "--medium", "ssd", "--medium", f"nvme:{machine.disks[0]}"])
 
     class Linked(MachineCluster):
         def prepare(self, machine):
@@ -310,7 +314,9 @@ def a_cap_in_the_file_names_a_directory_as_it_was_given(world):
     server = Single(world, "s", 0)
     prepare(server)
     equal(server.up().ask("status")["capacity"]["size_bytes"], 384 * MIB, "a single server's size")
-    equal([row["size_bytes"] for row in Linked(world, "c", 0).listing()], [384 * MIB] * 3, "the machines' sizes")
+    cluster = Linked(world, "c", 0)
+    equal([row["size_bytes"] for row in cluster.listing()], [384 * MIB] * 3, "the machines' sizes")
+    equal(sorted(disk["medium"] for disk in cluster.ask("disk", "list")["disks"]), ["nvme"] * 3 + ["ssd"] * 3, "the media")
 
 
 def a_cluster_survives_its_quotas(world):
@@ -320,7 +326,7 @@ def a_cluster_survives_its_quotas(world):
 
 
 def a_cluster_survives_hidden_quotas(world):
-    assert_cluster_survives(world, in_subvolumes(world, set_hidden_quota), "df does not show")
+    assert_cluster_survives(world, in_subvolumes(world, set_hidden_quota), HIDDEN)
 
 
 def a_voter_survives_the_quota_of_its_own_directory(world):
