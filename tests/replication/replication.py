@@ -268,8 +268,12 @@ def both_sides_write(world):
     here.becomes("current")
     link.cut()
     back.cut()
-    written = [put((here, there, there)[number % 3].boto, "k", f"{number}".encode()) for number in range(60)]
+    written = []
+    for number in range(60):
+        written.append(put((here, there, there)[number % 3].boto, "k", f"{number}".encode()))
+        time.sleep(0.001)  # within one millisecond, the order of the buckets decides
     here.boto.delete_object(**B, Key="k")
+    time.sleep(0.001)
     last = put(there.boto, "k", b"last")
     tag(here.boto, "shared", shared, by="here")
     tag(there.boto, "shared", shared, by="there")
