@@ -168,6 +168,7 @@ def newer_objects_come_back(world):
         again = json.loads(site.cairn("metadata", "salvage", "--json"))
         equal(again["objects_back"], 0, f"once more: {again}")
         true(again["part_extents"] > 0, f"what is left: {again}")
+        true("Multipart uploads since the backup are lost" in site.cairn("metadata", "salvage"), "the report names the loss")
         kept = [key for key in cluster.s3().list_all("cairn-salvage-1") if key.startswith("unknown-bucket-")]
         true([cluster.s3().get("cairn-salvage-1", key).body for key in kept] == [pattern("x", 100000)], f"of the young bucket: {kept}")
         gone = json.loads(site.cairn("metadata", "salvage", "--discard", "--json"))

@@ -94,6 +94,9 @@ static void format_salvage(const json_t *json)
                      "            before --discard, which would destroy objects that need its shards.\n",
                      COUNT_WITH(incomplete, "extent has", "extents have"));
     }
+    if (format_number(json, "part_extents") > 0) {
+        (void)printf("WARNING     Multipart uploads since the backup are lost, even completed ones. Upload those objects again.\n");
+    }
     if (format_number(json, "objects_held") > 0) {
         (void)printf("Held back   %s, by an object lock or a process of an older version: resolve that, and run this again\n",
                      COUNT_OF(format_number(json, "objects_held"), "object"));
