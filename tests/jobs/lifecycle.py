@@ -176,29 +176,35 @@ def transitions(world):
     equal(up.stop(), 0, "end")
 
 
+def tag_during_a_pass(s3, bucket):
+    """Returns the keys that were tagged anew. There are none if the pass was quicker than this client."""
+    equal(s3.make_bucket(bucket).status, 200, "make bucket")
+    tagged = {"x-amz-tagging": "keep=no"}
+    for number in range(MANY):
+        equal(s3.request("PUT", f"/{bucket}/{number:05}", body=b"x", headers=tagged).status, 200, "put")
+    days_pass(2)
+    rules_put(s3, bucket, rule("no", expires(1), "<Tag><Key>keep</Key><Value>no</Value></Tag>"))
+    until("it removes", lambda: s3.get(bucket, "00000").status == 404, pause_seconds=0)
+    body = b"<Tagging><TagSet><Tag><Key>keep</Key><Value>yes</Value></Tag></TagSet></Tagging>"
+    kept = set()
+    for turn in range(100):
+        left = s3.request("GET", f"/{bucket}", "list-type=2&max-keys=400").values("Key")
+        for key in left[turn % 67::67]:  # the next that would go: within what is under way, and behind it
+            answer = s3.request("PUT", f"/{bucket}/{key}", "tagging=", body, {"content-md5": md5_base64(body)})
+            kept |= {key} if answer.status == 200 else set()
+        rules_put(s3, "other", rule("a", expires(1)), rule("b", expires(1)).replace("Enabled", "Disabled"))
+        rules_put(s3, "other", rule("a", expires(1)).replace("Enabled", "Disabled"), rule("b", expires(1)))
+    until("the rest has gone", lambda: len(keys(s3, bucket)) == len(kept))
+    equal(keys(s3, bucket), sorted(kept), "what was tagged anew")
+    return kept
+
+
 def clients_change_their_mind(world):
     """While a pass removes what is tagged, others are tagged anew, and the rules of another bucket change: what got its 200 is there."""
     up = any_store(world, *DAY)
     s3 = up.s3()
-    equal((s3.make_bucket("bucket").status, s3.make_bucket("other").status), (200, 200), "make bucket")
-    tagged = {"x-amz-tagging": "keep=no"}
-    for number in range(MANY):
-        equal(s3.request("PUT", f"/bucket/{number:05}", body=b"x", headers=tagged).status, 200, "put")
-    days_pass(2)
-    rules_put(s3, "bucket", rule("no", expires(1), "<Tag><Key>keep</Key><Value>no</Value></Tag>"))
-    until("it removes", lambda: "cairn_lifecycle_removed_total 0" not in up.http("/metrics")[1])
-    body = b"<Tagging><TagSet><Tag><Key>keep</Key><Value>yes</Value></Tag></TagSet></Tagging>"
-    kept = set()
-    for turn in range(100):
-        left = s3.request("GET", "/bucket", "list-type=2&max-keys=400").values("Key")
-        for key in left[turn % 67::67]:  # the next that would go: within what is under way, and behind it
-            answer = s3.request("PUT", f"/bucket/{key}", "tagging=", body, {"content-md5": md5_base64(body)})
-            kept |= {key} if answer.status == 200 else set()
-        rules_put(s3, "other", rule("a", expires(1)), rule("b", expires(1)).replace("Enabled", "Disabled"))
-        rules_put(s3, "other", rule("a", expires(1)).replace("Enabled", "Disabled"), rule("b", expires(1)))
-    true(kept, "nothing was tagged anew: this proves nothing")
-    until("the rest has gone", lambda: len(keys(s3, "bucket")) == len(kept))
-    equal(keys(s3, "bucket"), sorted(kept), "what was tagged anew")
+    equal(s3.make_bucket("other").status, 200, "make bucket")
+    true(any(tag_during_a_pass(s3, f"bucket{attempt}") for attempt in range(5)), "nothing was tagged anew: this proves nothing")
     equal(up.stop(), 0, "end")
 
 
