@@ -4,6 +4,7 @@
     tests/console/port_failures.py [CASE...]
 """
 import json
+import os
 import shutil
 
 from tests.cluster.cluster_world import with_cluster
@@ -18,6 +19,8 @@ RELEASED = "34b47c5"
 def root_signs_in_after_disks_are_lost(world):
     dirs = world.dirs(4)
     up = world.up(dirs)
+    equal(up.s3().make_bucket("photos").status, 200)
+    equal(up.s3().put("photos", "on-every-disk", os.urandom(1 << 20)).status, 200)
     for lost, folder in enumerate(dirs[:3], 1):
         shutil.move(folder, f"{folder}-lost")
         until("the loss is noticed",
