@@ -194,6 +194,19 @@ static void copies_begin(struct cluster_sim *c)
 
 /* ---- the whole ---- */
 
+/* A new store has nothing to compare the clocks with, until its planner has recorded a first time. */
+static bool knows_time(struct cluster_sim *c)
+{
+    const struct meta_query query = { .type = META_QRY_SETTING, .name = slice_str(META_SETTING_RULE_CLOCK) };
+    struct arena arena;
+    struct meta_op op;
+    arena_init(&arena, ARENA_BYTES);
+    const bool is_known = cluster_sim_query(c, &query, &arena, &op) == ERRC_OK && op.setting.outcome == META_OK;
+    meta_op_release(&op);
+    arena_done(&arena);
+    return is_known;
+}
+
 static void clocks_jump(struct cluster_sim *c)
 {
     env_sim_machine_wall(c->worker->process.env, YEAR_MS);
@@ -226,14 +239,17 @@ static void run(uint64_t seed)
     for (unsigned who = 0; who <= WORKERS; who++) {
         begin(&crew, who);
     }
+    bool has_jumped = false;
     for (unsigned step = 0; step < STEPS; step++) {
         env_sim_run_ms(c->sim, env_sim_random(c->sim) % (step % 2 == 0 ? STEP_MS / 20 : STEP_MS));
         cluster_faults_step(&crew.faults);
         if (env_sim_random(c->sim) % 3 == 0) {
-            restart(&crew, env_sim_random(c->sim) % (WORKERS + 1), env_sim_random(c->sim) % 4 == 0);
+            const unsigned who = env_sim_random(c->sim) % (WORKERS + 1); /* compilers evaluate arguments in different orders */
+            restart(&crew, who, env_sim_random(c->sim) % 4 == 0);
         }
-        if (step == STEPS / 2) {
+        if (step >= STEPS / 2 && !has_jumped && knows_time(c)) {
             clocks_jump(c);
+            has_jumped = true;
         }
     }
     cluster_faults_heal(&crew.faults);
