@@ -22,6 +22,7 @@ struct remote_entry {
     uint64_t mtime_ms, size;
     struct slice etag;          /* without quotes */
     struct slice storage_class; /* empty: STANDARD */
+    const char *doubt;          /* a constant text: why the key's versions are unknown, and this entry stands for all. Otherwise NULL */
 };
 
 struct remote_listing {

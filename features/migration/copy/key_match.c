@@ -60,6 +60,8 @@ static void versions_make(const struct copy_lane *lane, struct key_match *match)
         if (version_id_import(lane->copier->config.cipher, version->entry->version_id, &version->import.id) != ERRC_OK) {
             version->import.id = (struct meta_version_id){ .seq = 0 };
             version->refusal = "its version id has a form that Cairn cannot keep";
+        } else if (lane->bucket.record.versioning != META_VERSIONING_UNSET) {
+            version->refusal = version->entry->doubt; /* only without versioning does a client's write replace all that the key had */
         }
     }
 }

@@ -207,8 +207,10 @@ static enum errc on_name(struct key_walk *walk, struct slice name, struct error 
         return entry_add(walk, (struct remote_entry){ .key = common_prefix, .is_prefix = true }, e);
     }
     if (rc != ERRC_OK) {
+        const char *doubt = rc == ERRC_UNAVAILABLE ? "its versions depend on drives of MinIO that are missing: mount them"
+                                                   : "its versions cannot be read from MinIO's drives: read them with MinIO";
         const struct remote_entry unread = {
-            .key = name, .is_latest = true, .version_id = slice_str("null"), .mtime_ms = UNKNOWN_MTIME_MS
+            .key = name, .is_latest = true, .version_id = slice_str("null"), .mtime_ms = UNKNOWN_MTIME_MS, .doubt = doubt
         };
         return is_at_marker ? ERRC_OK : entry_add(walk, unread, e);
     }
