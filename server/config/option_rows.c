@@ -40,6 +40,9 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
     { "allow-system-disk", NULL, OPTION_SWITCH, .commands = SERVER_ALL | SERVER_STORAGE_NODE, TO(allows_system_disk),
       .help = "format new directories on the system disk although this machine has, or had, mounted disks",
       .more = "Give it for one start only. With it, a machine whose disks are all mounted late can create a second, empty store." },
+    { "accept-minio-writes", NULL, OPTION_SWITCH, .commands = SERVER_ALL, TO(accepts_minio_writes),
+      .help = "start on MinIO's drives although MinIO has run on them since their import began",
+      .more = "Give it for one start only. Users, keys and policies that MinIO has changed meanwhile stay as they were imported." },
     { "medium", "MEDIUM[:DIR]", OPTION_TEXT, .commands = SERVER_ALL | SERVER_STORAGE_NODE, LIST(media, media_count, SERVER_DIRS_MAX),
       .help = "the medium (hdd, ssd, nvme) for all directories, or of those that match DIR; may be repeated", .otherwise = "detected",
       .more = "DIR may be a parent directory, and may contain wildcards. 'cairn disk medium' overrides this option.", .example = "hdd" },
@@ -277,6 +280,7 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
     { "config", "FILE", OPTION_PATH, OPTION_COMMAND_LINE, SERVER_ALL | SERVER_ROLES | SERVER_ONCE, TO(config),
       .help = "read further options from this file; the command line takes precedence (man cairn-config)" },
     { "help", NULL, OPTION_SWITCH, OPTION_COMMAND_LINE, SERVER_ALL | SERVER_ROLES | SERVER_ONCE, TO(help), .help = "print this text" },
+    { .name = NULL }, /* spelled out, so that the compiler notices a table without room for it */
 };
 
 const struct option_row *option_row_find(enum server_command command, const char *name, size_t name_len)

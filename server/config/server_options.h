@@ -34,7 +34,7 @@ enum server_command {
 #define SERVER_FRONT (SERVER_ALL | SERVER_GATEWAY)                                   /* serve S3 */
 #define SERVER_JOIN_MAX 16
 
-#define OPTION_ROWS_MAX  96
+#define OPTION_ROWS_MAX  104
 #define VOTER_FOLDER_NAME "voter" /* in each directory of `cairn server --cluster` */
 
 #define SERVER_TEXTS_MAX (2 * SERVER_DIRS_MAX + 2 * SERVER_DOMAINS_MAX)
@@ -67,7 +67,7 @@ struct server_options {
     const char *cluster; /* NULL: not given */
     const char *metadata_dirs[SERVER_METADATA_DIRS_MAX];
     unsigned metadata_dir_count;
-    bool inits_cluster, allows_system_disk, is_witness;
+    bool inits_cluster, allows_system_disk, is_witness, accepts_minio_writes;
     struct machine_list *machines;   /* owned; NULL: it is a single server */
     struct supervision *supervision; /* set in the machine's role processes */
     /* of the roles of a cluster */

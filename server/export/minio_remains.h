@@ -6,7 +6,10 @@
 
 #include <jansson.h>
 
-/* Appends the name of each bucket whose import never began, was abandoned or was forced. After an error there may be more. */
+/*
+ * Appends the name of each bucket whose import never began, was abandoned or forced, or ended before MinIO's last run. After an error
+ * there may be more.
+ */
 MUST_CHECK enum errc minio_remains_list(struct stopped_store *store, json_t *names, struct error *e);
 
 #endif

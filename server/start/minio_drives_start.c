@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/io/log.h"
 #include "common/secrets/master_key.h"
+#include "features/migration/disks/disk_freeing.h"
 #include "features/migration/disks/disk_identities.h"
 #include "features/migration/disks/disk_listing.h"
 #include "features/migration/disks/disk_source.h"
@@ -18,12 +19,15 @@
 #include "features/migration/disks/system_file.h"
 #include "features/migration/users/import_run.h"
 #include "features/remote/pool/remote_pool.h"
+#include "features/service/json_set.h"
 #include "features/service/json_setting.h"
 #include "server/admin/admin_api.h"
 #include "server/config/minio_restrictions.h"
 #include "server/datadir/minio_layout.h"
 #include "server/server.h"
 #include "server/start/server_steps.h"
+
+#include <sys/param.h>
 
 #define SKIPPED_NAMES_MAX 20 /* in the record. The log has all */
 
@@ -273,6 +277,7 @@ static enum errc import_run(struct server *server, const json_t *earlier, struct
     json_auto_t *buckets = json_array();
     json_auto_t *record = json_pack("{s:s,s:i,s:I,s:i,s:[]}", "deployment", view.drives->deployment, "pools", (int)view.drives->pool_count,
                                     "last_write_ns", last_write_ns, "skipped_count", 0, "skipped");
+    json_number_set(record, "began_ms", env_wall_ms(server->env));
     record_adopt(&view, server->minio_source->drives, record);
     const bool is_accepted = drives_check(&view, &archive, e) == ERRC_OK && disk_buckets_list(&view, buckets, e) == ERRC_OK &&
                              remote_add(server, e) == ERRC_OK && buckets_import(server, buckets, NULL, e) == ERRC_OK;
@@ -286,6 +291,29 @@ static enum errc import_run(struct server *server, const json_t *earlier, struct
     tiers_note(&view, record);
     LOG_INFO(log_event("minio_import_started"), log_u64("buckets", json_array_size(buckets)), log_u64("drives", view.drives->drive_count),
              log_u64("missing", view.missing_count));
+    return json_setting_put(&server->context, SETTING_MINIO_DRIVES, json_incref(record), e);
+}
+
+static uint64_t record_number(const json_t *record, const char *name)
+{
+    return (uint64_t)json_integer_value(json_object_get(record, name));
+}
+
+/* Users and settings are imported once, so what MinIO has revoked since would work again, and old bytes would be served for new ones. */
+static enum errc later_writes_check(struct server *server, const struct drive_view *view, json_t *record, struct error *e)
+{
+    const uint64_t last_write_ns = drive_state_read(view).last_write_ns;
+    const uint64_t known_ns = MAX(record_number(record, "last_write_ns"), record_number(record, "accepted_write_ns"));
+    if (!disk_freeing_wrote_since(last_write_ns, known_ns, record_number(record, "began_ms"))) {
+        return ERRC_OK;
+    }
+    if (!server->options.accepts_minio_writes) {
+        return error_set(e, ERRC_CONFLICT,
+                         "MinIO has run since the import began, so users and objects may be outdated. Start once with "
+                         "--accept-minio-writes and repeat its changes, or give up Cairn's own writes: move '" MINIO_LAYOUT_FOLDER
+                         "' out of each directory");
+    }
+    json_number_set(record, "accepted_write_ns", last_write_ns);
     return json_setting_put(&server->context, SETTING_MINIO_DRIVES, json_incref(record), e);
 }
 
@@ -316,5 +344,5 @@ enum errc server_step_minio_import(struct server *server, struct error *e)
     DRIVE_VIEW(view, server->minio_source->drives);
     record_adopt(&view, server->minio_source->drives, record);
     remote_pool_attach(server->context.sources, &server->minio_source->local);
-    return deployment != NULL ? ERRC_OK : import_run(server, record, e);
+    return deployment != NULL ? later_writes_check(server, &view, record, e) : import_run(server, record, e);
 }

@@ -245,6 +245,32 @@ def a_version_in_doubt_is_never_absent(world):
     finish(up)
 
 
+def a_write_does_not_replace_versions_in_doubt(world):
+    minio = DrivesMinio(world, 4, has_key=False)
+    buckets = {"enabled": "Enabled", "suspended": "Suspended"}
+    for bucket, status in buckets.items():
+        minio.boto.create_bucket(Bucket=bucket)
+        minio.boto.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
+        for _ in range(3):
+            minio.boto.put_object(Bucket=bucket, Key="key", Body=b"old")
+        minio.boto.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": status})
+    minio.stop()
+    for drive in minio.drives[1:3]:
+        for bucket in buckets:
+            shutil.rmtree(drive / bucket / "key")
+    hidden = (minio.drives[3] / ".minio.sys").rename(minio.drives[3] / "hidden")
+    up = minio.cairn()
+    for bucket in buckets:
+        up.boto.put_object(Bucket=bucket, Key="key", Body=b"new")
+        for command in (["start", "--wait"], ["verify"]):
+            has(up.run("migrate", *command, REMOTE, bucket, status=1).stdout, "missing: mount them", f"{command} of {bucket}")
+        up.run("migrate", "finish", REMOTE, bucket, status=1)
+        equal(up.boto.get_object(Bucket=bucket, Key="key")["Body"].read(), b"new", "the current version")
+    hidden.rename(minio.drives[3] / ".minio.sys")
+    finish(up)
+    equal([len(up.boto.list_object_versions(Bucket=bucket)["Versions"]) for bucket in buckets], [4, 4], "the versions")
+
+
 def ranges_and_listings_match(world):
     minio, rng = DrivesMinio(world, 4), random.Random(SEED)
     s3, bodies = minio.boto, {}
@@ -422,6 +448,27 @@ def an_interrupted_start_goes_on_only_if_minio_has_not_run(world):
     has(up.log, ["MinIO has run since", ".cairn"], "the message")
 
 
+def a_second_switch_needs_the_operators_word(world):
+    minio = DrivesMinio(world, 1, has_key=False)
+    minio.boto.create_bucket(Bucket="bucket")
+    up = minio.cairn()
+    finish(up)
+    up.stop()
+    minio.start()
+    minio.boto.put_object(Bucket="bucket", Key="later", Body=b"only MinIO has it")
+    minio.stop()
+    refused = world.spawn(minio.drives, env=minio.shared_variables())
+    equal(refused.wait_for_end(), 1, "the exit status once MinIO has run")
+    has(refused.log, ["MinIO has run since", "--accept-minio-writes", "out of each directory"], "the message")
+    minio.cairn("--accept-minio-writes").stop()
+    up = minio.cairn()
+    equal([row["id"] for row in up.ask("status")["notices"] if row["id"].startswith("minio")], ["minio_has_written"], "the notices")
+    up.stop()
+    folder = Path(world.base, "out")
+    equal(world.cairn("export", *minio.drives, "--to", folder, "--scratch", world.base).returncode, 1, "the exit status of the export")
+    equal(json.loads((folder / "unreadable.jsonl").read_text())["bucket"], "bucket", "what the export lacks")
+
+
 def what_cannot_be_read_blocks_the_finish(world):
     minio = DrivesMinio(world, 1, has_key=False)
     minio.boto.create_bucket(Bucket="bucket")
@@ -486,4 +533,5 @@ if __name__ == "__main__":
         a_cap_counts_only_the_new_store, a_pool_that_is_missing_at_a_restart_is_not_empty, a_deletion_that_waits_for_replication_counts,
         a_refused_start_keeps_nothing_that_minio_then_revokes, an_interrupted_start_goes_on_only_if_minio_has_not_run,
         users_that_ldap_has_replaced_stay_locked_out, an_export_finds_the_store_beside_minio,
-        an_export_names_buckets_that_only_minio_has)})
+        an_export_names_buckets_that_only_minio_has, a_write_does_not_replace_versions_in_doubt,
+        a_second_switch_needs_the_operators_word)})

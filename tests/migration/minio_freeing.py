@@ -254,7 +254,7 @@ def freeing_stops_while_it_is_unsafe(world):
     def await_stop(cause):
         until(f"freeing stops because {cause}", lambda: cause in notices(up).get("migration_trouble", {}).get("text", ""))
         equal(files_of(minio), before, f"the files while {cause}")
-    up = minio.cairn()
+    up = minio.cairn("--accept-minio-writes")
     await_stop("MinIO has written")
     os.utime(system / "tmp", ns=(times.st_atime_ns, times.st_mtime_ns))
     await_stop("MinIO could start")

@@ -10,6 +10,11 @@ bool disk_freeing_sees_writes(const struct minio_drives *drives, const struct dr
     return state->last_write_ns > atomic_load(&drives->known_write_ns);
 }
 
+bool disk_freeing_wrote_since(uint64_t last_write_ns, uint64_t known_ns, uint64_t wall_ms)
+{
+    return last_write_ns > known_ns && last_write_ns / NS_PER_MS >= wall_ms;
+}
+
 enum errc disk_freeing_check(const struct drive_view *view, struct error *e)
 {
     const struct drive_state state = drive_state_read(view);

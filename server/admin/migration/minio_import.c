@@ -21,7 +21,6 @@
 
 #define STATUS_PATIENCE_SECONDS 2
 #define FINISH_PATIENCE_SECONDS 15
-#define NS_PER_MS               1000000
 #define MIGRATE(words)          "cairn migrate " words " " LOCAL_SOURCE_REMOTE
 
 bool minio_import_has(const struct migration_view *view)
@@ -43,10 +42,9 @@ bool minio_import_is_being_freed(const struct migration_view *view)
     return record == NULL || json_is_true(json_object_get(record, "is_being_freed"));
 }
 
-/* The write that was there before the import is exempt, so that a clock that was set back blocks nothing. */
 static bool has_written_since(const struct disk_source *source, const struct drive_state *state, uint64_t wall_ms)
 {
-    return disk_freeing_sees_writes(source->drives, state) && state->last_write_ns / NS_PER_MS >= wall_ms;
+    return disk_freeing_wrote_since(state->last_write_ns, atomic_load(&source->drives->known_write_ns), wall_ms);
 }
 
 unsigned minio_import_comparison_check(const struct migration_view *view, struct error *e)
@@ -95,6 +93,7 @@ void minio_import_tally_add(struct import_tally *tally, const struct migration_v
     }
     tally->by_state[view->state]++;
     if (view->state >= MIGRATION_FINISHED) {
+        tally->finished_ms = tally->finished_ms == 0 ? view->record.finished_ms : MIN(tally->finished_ms, view->record.finished_ms);
         return;
     }
     tally->open_count++;
@@ -113,6 +112,7 @@ struct import_status {
     const struct disk_source *source; /* NULL: the server did not find the drives when it started */
     bool has_state;
     struct drive_state state;
+    uint64_t accepted_write_ns; /* MinIO's last write that a start has accepted; 0: none */
     uint64_t room_bytes;
     json_t *notices;
 };
@@ -190,7 +190,8 @@ static void drives_advise(const struct import_status *status)
     if (sees_writes(status)) {
         advise(status->notices, "minio_has_written", MIGRATE("verify"),
                "MinIO has written to its drives since the import began. Stop it if it still runs, perhaps in another container. "
-               "Freeing is stopped, and earlier comparisons do not count.");
+               "Freeing is stopped, and earlier comparisons do not count.%s",
+               status->state.last_write_ns > status->accepted_write_ns ? " The next start needs --accept-minio-writes." : "");
     }
 }
 
@@ -201,6 +202,12 @@ static void end_advise(const struct import_status *status)
         advise(status->notices, "minio_import", MIGRATE("status"),
                "The import of %s was abandoned, so MinIO's files may be the only copy of some objects.",
                COUNT_OF(abandoned_count, "bucket"));
+        return;
+    }
+    if (disk_freeing_wrote_since(status->accepted_write_ns, 0, status->tally->finished_ms)) {
+        advise(status->notices, "minio_has_written", MIGRATE("status"),
+               "MinIO has run since a bucket's import was finished, so its files are the only copy of what it stored then. Copy that "
+               "through MinIO before you delete them.");
         return;
     }
     advise(status->notices, "minio_import_finished", "cairn space",
@@ -252,7 +259,10 @@ enum errc minio_import_status_add(struct server *server, const json_t *record, c
     }
     json_auto_t *notices = json_array();
     struct layout_class code;
-    struct import_status status = { .tally = tally, .source = server->minio_source, .notices = notices };
+    struct import_status status = { .tally = tally,
+                                    .source = server->minio_source,
+                                    .accepted_write_ns = (uint64_t)number_of(record, "accepted_write_ns"),
+                                    .notices = notices };
     if (tally->open_count == 0) {
         end_advise(&status);
     } else if (class_code_standard(server, &code, e) == ERRC_OK) {

@@ -14,6 +14,7 @@ struct import_tally {
     unsigned open_count, freeing_count, uncounted_count;
     uint64_t needed_bytes, weaker_count, no_room_count;
     uint64_t compared_ms; /* when the oldest comparison of a verified bucket began */
+    uint64_t finished_ms; /* when the first bucket was finished or abandoned */
 };
 
 void minio_import_tally_add(struct import_tally *tally, const struct migration_view *view);
