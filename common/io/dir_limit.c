@@ -118,11 +118,10 @@ static uint64_t used_bytes(struct limited_dir *dir, int fd, const struct env_spa
     const bool has_rested = now_ns - dir->walk_ended_ns >= dir->walk_took_ns * rest_factor;
     if (dir->walk_ended_ns == 0 || (has_rested && dir->walk_free_bytes != space->free_bytes)) {
         uint64_t file_bytes = 0;
-        if (!tree_bytes_add(fd, ".", &file_bytes)) {
-            return dir->used_bytes; /* the next measurement tries again */
-        }
-        dir->used_bytes = bytes_left(file_bytes, dir_ballast_bytes(fd));
-        dir->walk_free_bytes = space->free_bytes;
+        const bool is_whole = tree_bytes_add(fd, ".", &file_bytes);
+        const uint64_t counted_bytes = bytes_left(file_bytes, dir_ballast_bytes(fd));
+        dir->used_bytes = is_whole ? counted_bytes : MAX(counted_bytes, dir->used_bytes);
+        dir->walk_free_bytes = is_whole ? space->free_bytes : UINT64_MAX; /* a partial count is repeated after the rest */
         dir->walk_ended_ns = env_now_ns(env_real());
         dir->walk_took_ns = dir->walk_ended_ns - now_ns;
     }

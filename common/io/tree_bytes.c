@@ -50,8 +50,8 @@ static bool entry_add(int parent, const char *name, dev_t device, unsigned depth
     }
     *sum_bytes += bytes;
     bool is_known = true;
-    for (const struct dirent *entry = readdir(folder); entry != NULL && is_known; entry = readdir(folder)) {
-        is_known = entry->d_name[0] == '.' || entry_add(dirfd(folder), entry->d_name, device, depth + 1, sum_bytes);
+    for (const struct dirent *entry = readdir(folder); entry != NULL; entry = readdir(folder)) {
+        is_known &= entry->d_name[0] == '.' || entry_add(dirfd(folder), entry->d_name, device, depth + 1, sum_bytes);
     }
     (void)closedir(folder);
     return is_known;

@@ -2,6 +2,7 @@
 
 #include "common/base/list.h"
 #include "common/base/mem.h"
+#include "common/io/dir_limit.h"
 #include "features/service/cluster_duty.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/voter_folders.h"
@@ -21,6 +22,13 @@ struct space_watch {
     struct cluster_duty duty;
 };
 
+/* Beyond such a limit a directory shows only a little room, and a larger reserve would then refuse delete markers. */
+static bool has_own_limit(const char *path)
+{
+    struct dir_limit_view view;
+    return dir_limit_view(path, &view) && (view.kind == DIR_LIMIT_OPTION || view.kind == DIR_LIMIT_HIDDEN);
+}
+
 static bool dir_measure(struct server *server, const char *path, struct voter_dir_space *ret)
 {
     struct env_space space;
@@ -29,7 +37,7 @@ static bool dir_measure(struct server *server, const char *path, struct voter_di
     }
     ret->free_bytes = space.free_bytes;
     ret->reserve_bytes = space.total_bytes / 100 * RESERVE_PERCENT;
-    if (server->cluster != NULL && ret->reserve_bytes > VOTER_RESERVE_BYTES_MAX) {
+    if ((server->cluster != NULL || has_own_limit(path)) && ret->reserve_bytes > VOTER_RESERVE_BYTES_MAX) {
         ret->reserve_bytes = VOTER_RESERVE_BYTES_MAX;
     }
     return true;

@@ -8,6 +8,8 @@
 #include "server/datadir/minio_layout.h"
 #include "storage-node/superblock.h"
 
+#include <string.h>
+
 static void disk_add(const char *given, uint64_t cap_bytes)
 {
     char *path = data_dir_path_resolve(given);
@@ -46,7 +48,23 @@ void dir_limits_begin(const struct server_options *options)
     }
 }
 
-void dir_limits_add(const struct server_options *options, const char *path)
+/* The links of a directory that was absent at the start could not be followed then. Other disks are not asked, since they may hang. */
+static const char *name_as_given(const struct server_options *options, const struct data_dirs *dirs, const char *path)
 {
-    dir_limit_add(path, dir_limit_option_find(options, path), SUPERBLOCK_NAME);
+    for (unsigned i = 0; i < options->dir_count && i < dirs->count; i++) {
+        const enum data_dir_kind kind = dirs->dirs[i].kind;
+        char *resolved = kind == DATA_DIR_ABSENT || kind == DATA_DIR_UNREADABLE ? data_dir_path_resolve(dirs->dirs[i].path) : NULL;
+        const bool is_same = resolved != NULL && strcmp(resolved, path) == 0;
+        mem_free(resolved);
+        if (is_same) {
+            return options->dirs[i];
+        }
+    }
+    return path;
+}
+
+void dir_limits_add(const struct server_options *options, const struct data_dirs *dirs, const char *path)
+{
+    const char *name = options->dir_limit_count > 0 ? name_as_given(options, dirs, path) : path;
+    dir_limit_add(path, dir_limit_option_find(options, name), SUPERBLOCK_NAME);
 }

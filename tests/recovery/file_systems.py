@@ -257,6 +257,40 @@ def a_cap_below_what_is_stored_loses_nothing(world):
     until("writes are accepted again", lambda: server.s3().put("plain", "again", os.urandom(MIB)).status == 200)
 
 
+def a_large_store_beyond_its_cap_takes_delete_markers(world):
+    """Clones of one file stand for 30 GiB of data."""
+    server = Single(world, "s", 1)
+    mount_btrfs(world, server.disks[0])
+    ok(server.up().s3().make_bucket("versions"))
+    ok(server.s3().request("PUT", "/versions", query="versioning",
+                           body=b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"))
+    ok(server.s3().put("versions", "key", b"bytes"))
+    shell("dd", "if=/dev/zero", f"of={server.disks[0]}/filler", "bs=1M", "count=128", "conv=fsync")
+    for number in range(240):
+        shell("cp", "--reflink=always", server.disks[0] / "filler", server.disks[0] / f"clone{number}")
+    server.up(env={"CAIRN_DIR_LIMIT": "1GiB"})
+    until("small writes are refused", lambda: server.s3().put("versions", "more", b"bytes").status == 507)
+    equal(server.s3().request("DELETE", "/versions/key").status, 204, "the delete")
+
+
+def a_disk_that_returns_keeps_its_cap(world):
+    server = Single(world, "s", 3)
+    target, link = server.disks[2], server.home / "link"
+    target.mkdir(parents=True, exist_ok=True)
+    link.symlink_to(target)
+    server.disks[2] = link
+    server.options.extend(["--dir-limit", f"128MiB:{link}"])
+    server.up().kill()
+    away = target.rename(world.folder / "away")
+    server.up()
+    away.rename(target)
+
+    def sizes():
+        return [disk["total_bytes"] for disk in server.ask("disk", "list")["disks"] if disk["state"] == "online"]
+    until("the disk is back", lambda: len(sizes()) == 3 and all(sizes()))
+    equal(min(sizes()), 128 * MIB, "its size")
+
+
 def caps_do_not_exceed_their_pool(world):
     server = Single(world, "s", 3, "--dir-limit", "1GiB")
     world.mount(server.home, 900)
@@ -372,4 +406,5 @@ if __name__ == "__main__":
         caps_do_not_exceed_their_pool, a_wrong_cap_is_refused, a_cluster_stops_at_its_caps, a_cluster_survives_its_quotas,
         a_cap_in_the_file_names_a_directory_as_it_was_given, a_cluster_survives_hidden_quotas,
         a_voter_survives_the_quota_of_its_own_directory, unstable_inodes_are_named_and_fence_nothing,
+        a_large_store_beyond_its_cap_takes_delete_markers, a_disk_that_returns_keeps_its_cap,
     ])

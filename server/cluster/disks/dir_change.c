@@ -125,7 +125,7 @@ static enum errc lost_disk_leave(struct server *server, struct disk_id lost, boo
 /* An attempt that failed behind this may have left it in service. */
 static enum errc disk_into_service(struct server *server, const struct data_dir *dir, struct error *e)
 {
-    dir_limits_add(&server->options, dir->path);
+    dir_limits_add(&server->options, &server->dirs, dir->path);
     const struct node_disk_config config = server_disk_config(server, dir);
     enum errc rc = node_disk_state(server->node, dir->disk) == DISK_ABSENT ? node_disk_add(server->node, &config, e) : ERRC_OK;
     if (rc != ERRC_OK) {
