@@ -113,13 +113,25 @@ bool medium_room_best_scheme(const struct meta_cluster_reply *map, uint8_t mediu
     return is_found;
 }
 
-bool medium_room_survives_zone(const struct meta_cluster_reply *map, struct layout_class class, const struct meta_node *without)
+static struct domains domains_without(const struct meta_cluster_reply *map, unsigned level, struct layout_class class,
+                                      const struct meta_node *without)
 {
     const struct room room = room_of(map, without, FAILED_ARE_REPLACED);
-    const struct domains zones = domains_count(&room, SPREAD_ZONE, class.medium, class.m);
+    const struct domains domains = domains_count(&room, level, class.medium, class.m);
     mem_free(room.disks);
     mem_free(room.places);
+    return domains;
+}
+
+bool medium_room_survives_zone(const struct meta_cluster_reply *map, struct layout_class class, const struct meta_node *without)
+{
+    const struct domains zones = domains_without(map, SPREAD_ZONE, class, without);
     return zones.count >= RULE_ZONES_MIN && zones.shards >= (unsigned)class.k + class.m;
+}
+
+bool medium_room_survives_node(const struct meta_cluster_reply *map, struct layout_class class, const struct meta_node *without)
+{
+    return domains_without(map, SPREAD_NODE, class, without).shards >= (unsigned)class.k + class.m;
 }
 
 bool medium_room_zone_scheme(const struct meta_cluster_reply *map, struct layout_class class, struct layout_class *ret)

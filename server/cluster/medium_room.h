@@ -19,7 +19,9 @@ bool medium_room_best_scheme(const struct meta_cluster_reply *map, uint8_t mediu
  * count, because their remedy is a new disk and not another scheme.
  */
 bool medium_room_survives_zone(const struct meta_cluster_reply *map, struct layout_class class, const struct meta_node *without);
-/* A narrower scheme for which that holds. It keeps the parity, since `cairn bucket upgrade` never removes any. False: there is none. */
+/* Likewise for the loss of a storage node. */
+bool medium_room_survives_node(const struct meta_cluster_reply *map, struct layout_class class, const struct meta_node *without);
+/* A narrower scheme that survives a zone. It keeps the parity, since `cairn bucket upgrade` never removes any. False: there is none. */
 bool medium_room_zone_scheme(const struct meta_cluster_reply *map, struct layout_class class, struct layout_class *ret);
 
 #endif

@@ -64,6 +64,18 @@ def the_only_copies_must_not_be_stopped():
         equal((may_stop(cluster, writer), may_stop(cluster, other)), (False, True), "whether each may stop")
 
 
+def a_class_on_one_medium_needs_two_of_its_disks():
+    with with_witness("1,3,3") as cluster:
+        _, *pair = cluster.machines
+        assert may_stop(cluster, pair[0])
+        disks = cluster.query("disk", "list")["disks"]
+        cluster.command("disk", "medium", "hdd", *(disk["id"] for disk in disks))
+        cluster.command("disk", "medium", "nvme", *{disk["node"]: disk["id"] for disk in disks}.values())
+        cluster.command("class", "set", "FAST", "1+1", "--medium", "nvme")
+        refused = cluster.try_command("machine", "ok-to-stop", pair[0].name)
+        assert refused.returncode == 1 and "two nvme disks" in refused.stdout + refused.stderr, refused
+
+
 def two_that_are_cut_apart_never_both_write():
     with with_witness() as cluster:
         witness, *pair = cluster.machines
@@ -149,4 +161,4 @@ def a_witness_does_not_take_the_place_of_disks():
 
 CASES = [any_one_of_the_three_may_fail, the_only_copies_must_not_be_stopped, two_that_are_cut_apart_never_both_write,
          with_one_disk_each_reads_continue, a_cluster_of_two_adds_a_witness_and_replaces_it, a_machine_stays_what_it_joined_as,
-         witnesses_alone_found_nothing, a_witness_does_not_take_the_place_of_disks]
+         witnesses_alone_found_nothing, a_witness_does_not_take_the_place_of_disks, a_class_on_one_medium_needs_two_of_its_disks]

@@ -4,6 +4,7 @@
 #include "server/admin/cluster/admin_node.h"
 #include "server/admin/cluster/machine_guards.h"
 #include "server/admin/cluster/machine_view.h"
+#include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/links/failing_links.h"
 
@@ -229,6 +230,25 @@ static void link_reasons_add(const struct machine_request *request, json_t *reas
     }
 }
 
+static enum errc disk_reasons_add(const struct machine_request *request, const struct node_choice *choice, json_t *reasons, struct error *e)
+{
+    struct server *server = request->query->server;
+    struct code_set codes;
+    if (class_codes_in_use(server, &codes, e) != ERRC_OK) {
+        return e->code;
+    }
+    for (const struct layout_class *code = codes.at; code < codes.at + codes.count; code++) {
+        if (machine_count_of(server, request->map, code->medium, NULL).disks_with_space >= 2 &&
+            machine_count_of(server, request->map, code->medium, choice).disks_with_space < 2) {
+            const bool has_medium = code->medium != MEDIUM_ANY;
+            (void)json_array_append_new(reasons, json_sprintf("writes would be refused, because they need two %s%sdisks that have space",
+                                                              has_medium ? medium_name(code->medium) : "", has_medium ? " " : ""));
+            break;
+        }
+    }
+    return ERRC_OK;
+}
+
 static enum errc storage_reasons_add(const struct machine_request *request, json_t *reasons, struct error *e)
 {
     struct server *server = request->query->server;
@@ -244,11 +264,9 @@ static enum errc storage_reasons_add(const struct machine_request *request, json
     struct error refusal = ERROR_INIT;
     if (admin_node_writes_continue(server, request->map, &choice, &refusal) != 200) {
         (void)json_array_append_new(reasons, json_string(refusal.text));
-    } else if (machine_count_of(server, request->map, MEDIUM_ANY, NULL).disks_with_space >= 2 &&
-               machine_count_of(server, request->map, MEDIUM_ANY, &choice).disks_with_space < 2) {
-        (void)json_array_append_new(reasons, json_string("writes would be refused, because they need two disks that have space"));
+        return ERRC_OK;
     }
-    return ERRC_OK;
+    return disk_reasons_add(request, &choice, reasons, e);
 }
 
 static unsigned stop_judge(const struct machine_request *request, json_t **ret_json, struct error *e)

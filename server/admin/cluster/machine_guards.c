@@ -1,6 +1,8 @@
 #include "server/admin/cluster/machine_guards.h"
 
+#include "common/base/for_each.h"
 #include "server/admin/cluster/admin_node.h"
+#include "server/cluster/class_codes.h"
 #include "server/cluster/cluster.h"
 #include "server/cluster/durability_rule.h"
 #include "server/cluster/machine_json.h"
@@ -39,6 +41,45 @@ enum errc machine_guard_replacement(const struct machine_subject *subject, struc
     return ERRC_OK;
 }
 
+/* "zone" or "machine": the loss that the scheme survives only with this machine. NULL: neither. */
+static const char *tolerance_lost(const struct machine_subject *subject, struct layout_class class)
+{
+    const struct meta_cluster_reply *map = subject->map;
+    const struct meta_node *leaving = machine_subject_storage(subject);
+    if (member_is(subject->view, "durability_rule", DURABILITY_RULE_ZONE) && medium_room_survives_zone(map, class, NULL) &&
+        !medium_room_survives_zone(map, class, leaving)) {
+        return "zone";
+    }
+    return medium_room_survives_node(map, class, NULL) && !medium_room_survives_node(map, class, leaving) ? "machine" : NULL;
+}
+
+/* The status asks this too, so the buckets are read only if a scheme of the placement groups would suffer. */
+static enum errc other_schemes_check(const struct machine_subject *subject, struct error *e)
+{
+    struct code_set codes = { .count = 0 };
+    bool may_suffer = false;
+    FOR_EACH_OF (group, subject->map->groups, subject->map->group_count) {
+        const struct layout_class class = { group->class_k, group->class_m, group->medium };
+        may_suffer = may_suffer || (code_set_add(&codes, class) && tolerance_lost(subject, class) != NULL);
+    }
+    if (!may_suffer) {
+        return ERRC_OK;
+    }
+    if (class_codes_in_use(subject->server, &codes, e) != ERRC_OK) {
+        return e->code;
+    }
+    FOR_EACH_OF (class, codes.at, codes.count) {
+        const char *loss = tolerance_lost(subject, *class);
+        if (loss != NULL) {
+            return error_set(e, ERRC_CONFLICT,
+                             "objects that use %u+%u would no longer survive the loss of a %s: add a machine first, or accept the risk "
+                             "with --force",
+                             class->k, class->m, loss);
+        }
+    }
+    return ERRC_OK;
+}
+
 static enum errc tolerance_check(const struct machine_subject *subject, struct error *e)
 {
     struct scheme scheme;
@@ -59,7 +100,7 @@ static enum errc tolerance_check(const struct machine_subject *subject, struct e
     const bool loses_data_tolerance = member_flag(subject->view, "scheme_survives_machine") && !machine_scheme_survives(layout, scheme);
     const bool loses_majority = machine_staying_count(subject->view) == 3 && machine_staying_count(after) == 2;
     if (!loses_data_tolerance && !loses_majority) {
-        return ERRC_OK;
+        return other_schemes_check(subject, e);
     }
     return error_set(e, ERRC_CONFLICT,
                      "the remaining cluster would not survive the loss of a machine: add a machine first, or accept the risk with --force");
