@@ -68,6 +68,28 @@ def a_new_cluster_survives_a_zone():
         placement.assert_safe(placement.locate(cluster, cluster.writes + narrow), "zone")
 
 
+def a_zone_may_return_machine_by_machine():
+    with three_zones("--repair-wait", "20s") as cluster:
+        first, second = zone(cluster, "c")
+        with without(cluster, first, second):
+            until("the leader holds repair back", lambda: "a whole zone is offline" in log_of(cluster.leader()))
+            held_seconds = min(disk["away_seconds"] for disk in cluster.status()["disks_away"])
+            cluster.start(first)
+            until("its disks are given up", lambda: any(disk["given_up"] for disk in cluster.status()["disks_away"]))
+            waited_seconds = max(disk["away_seconds"] for disk in cluster.status()["disks_away"]) - held_seconds
+            assert waited_seconds >= 15, f"they were given up {waited_seconds} s after the zone had returned"
+            first.kill()
+
+
+def a_removal_keeps_every_scheme_safe():
+    with three_zones() as cluster:
+        cluster.command("class", "set", "WIDE", "6+3")
+        cluster.command("bucket", "class", BUCKET, "WIDE")
+        store(cluster.machines[:1])
+        refused = cluster.try_command("machine", "remove", cluster.machines[5].name)
+        assert "6+3 would no longer survive the loss of a zone" in refused.stderr, refused
+
+
 def one_zone_alone_takes_no_write():
     """Only the storage ports are closed, so the metadata works."""
     with three_zones() as cluster, contextlib.ExitStack() as closed:
@@ -199,4 +221,5 @@ def a_machine_without_a_zone_is_told_so():
 CASES = [a_new_cluster_survives_a_zone, one_zone_alone_takes_no_write, voters_are_spread_however_the_machines_join,
          an_existing_cluster_is_offered_the_upgrade, the_offered_scheme_keeps_its_parity, a_replacement_does_not_empty_its_zone,
          the_leader_moves_to_its_zone_and_reads_stay_near, repair_keeps_to_its_rate,
-         each_zone_is_lost_and_regained_at_10_ms, each_zone_is_lost_and_regained_at_30_ms, a_machine_without_a_zone_is_told_so]
+         each_zone_is_lost_and_regained_at_10_ms, each_zone_is_lost_and_regained_at_30_ms, a_machine_without_a_zone_is_told_so,
+         a_zone_may_return_machine_by_machine, a_removal_keeps_every_scheme_safe]

@@ -88,6 +88,26 @@ void cluster_watch_forget(struct cluster_watch *watch)
     }
 }
 
+static uint64_t held_seconds(struct server *server, struct disk_id id)
+{
+    (void)pthread_mutex_lock(&away_lock);
+    const struct cluster_away *away = id_table_find(&watch_of(server)->away, id.bytes);
+    const uint64_t held_s = away != NULL ? away->held_s : 0;
+    (void)pthread_mutex_unlock(&away_lock);
+    return held_s;
+}
+
+/* Machines return one by one after a power cut, so the wait begins anew when the hold ends. */
+static void held_note(struct server *server, struct disk_id id, uint64_t away_s)
+{
+    (void)pthread_mutex_lock(&away_lock);
+    struct cluster_away *away = id_table_find(&watch_of(server)->away, id.bytes);
+    if (away != NULL) {
+        away->held_s = away_s;
+    }
+    (void)pthread_mutex_unlock(&away_lock);
+}
+
 static void away_forget(struct cluster_watch *watch, struct disk_id id)
 {
     (void)pthread_mutex_lock(&away_lock);
@@ -169,7 +189,7 @@ struct cluster_watch_view cluster_watch_see(struct server *server, const struct 
                                             const struct meta_disk *disk)
 {
     const struct meta_node *node = meta_cluster_node(map, disk->node);
-    uint64_t wait_s = server->options.repair_wait_s;
+    uint64_t wait_s = server->options.repair_wait_s + held_seconds(server, disk->id);
     if (disk->state == META_DISK_REMOVED || serves(server, disk->id)) {
         return (struct cluster_watch_view){ .away = false };
     }
@@ -190,26 +210,22 @@ static bool heard_now(struct server *server, struct node_id node)
     return server->cluster == NULL || cluster_heard_age(server, node) < CLUSTER_SILENT_NS;
 }
 
-/* What holds repair back. A look finds it out once, and only if some disk is due. */
+/* What holds repair back. A look finds it out once, and only if some disk is away. */
 struct hold {
     bool is_known, are_many_silent;
     struct zone_census zones;
 };
 
-static bool is_held(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk, struct hold *hold)
+/* NULL: it is not held back. */
+static const char *hold_reason(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk, struct hold *hold)
 {
     if (!hold->is_known) {
         *hold = (struct hold){ true, many_are_silent(server, map), zone_census_take(server, map) };
     }
     if (hold->are_many_silent) {
-        held_log(server, "at least half of the storage nodes are offline");
-        return true;
+        return "at least half of the storage nodes are offline";
     }
-    if (zone_is_offline(server, zone_census_find(&hold->zones, disk->zone))) {
-        held_log(server, "a whole zone is offline");
-        return true;
-    }
-    return false;
+    return zone_is_offline(server, zone_census_find(&hold->zones, disk->zone)) ? "a whole zone is offline" : NULL;
 }
 
 static unsigned disk_watch(struct server *server, const struct meta_cluster_reply *map, const struct meta_disk *disk, bool at_once,
@@ -220,13 +236,18 @@ static unsigned disk_watch(struct server *server, const struct meta_cluster_repl
         away_forget(watch_of(server), disk->id);
         return disk->state == META_DISK_OUT && heard_now(server, disk->node) ? state_change(server, disk, META_DISK_IN, "disk_back") : 0;
     }
-    if (disk->state != META_DISK_IN || view.maintenance || view.lacks_spare || (!at_once && view.left_s > 0)) {
+    if (disk->state != META_DISK_IN || view.maintenance || view.lacks_spare) {
         return 0;
     }
-    if (!at_once && server->cluster != NULL && is_held(server, map, disk, hold)) {
+    const char *reason = !at_once && server->cluster != NULL ? hold_reason(server, map, disk, hold) : NULL;
+    if (reason != NULL) {
+        held_note(server, disk->id, view.away_s);
+        if (view.away_s >= server->options.repair_wait_s) {
+            held_log(server, reason);
+        }
         return 0;
     }
-    return state_change(server, disk, META_DISK_OUT, "disk_given_up");
+    return at_once || view.left_s == 0 ? state_change(server, disk, META_DISK_OUT, "disk_given_up") : 0;
 }
 
 unsigned cluster_watch_disks(struct server *server, const struct meta_cluster_reply *map, bool at_once)

@@ -22,6 +22,7 @@ struct server;
 struct cluster_away {
     struct disk_id disk;
     uint64_t since_ns;
+    uint64_t held_s; /* of that time, what had passed when its repair was last held back */
 };
 
 /* Under topology_lock. Written by cluster_watch.c. */
