@@ -148,6 +148,7 @@ def slow_object(store, switch, folder):
     s3.make_bucket("bucket")
     s3.multipart_put("bucket", "large", [os.urandom(5 * MIB)] * 12)
     switch.write_text(f"400 {folder}")
+    until("the disk is slow", Path(f"{switch}.seen").exists)
 
 
 def call_begin(address, target, keys, prefix=""):

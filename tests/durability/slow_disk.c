@@ -4,7 +4,7 @@
  *
  * CAIRN_SLOW_FILE names a file that holds "MILLISECONDS DIRECTORY" (of reads; with CAIRN_SLOW_SYNCS=1 of syncs instead). It is
  * looked at every 100 ms, so that a disk can become slow and well again under a running server. Nothing of the slow directory counts
- * as in memory: reads that may not wait say so.
+ * as in memory: reads that may not wait say so. Once that file has been read, another with ".seen" after its name appears.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -33,6 +33,16 @@ static void sleep_ms(unsigned ms)
     }
 }
 
+static void seen_mark(const char *path)
+{
+    char name[PATH_MAX];
+    (void)snprintf(name, sizeof(name), "%s.seen", path);
+    FILE *file = fopen(name, "we");
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+}
+
 static void *look(void *path)
 {
     for (;; sleep_ms(LOOK_MS)) {
@@ -40,10 +50,14 @@ static void *look(void *path)
         unsigned ms = 0;
         FILE *file = fopen(path, "re");
         if (file != NULL && fscanf(file, "%u %4095s", &ms, dir) == 2) {
-            if (slow_dir[0] == '\0') {
+            const bool is_first = slow_dir[0] == '\0';
+            if (is_first) {
                 memcpy(slow_dir, dir, sizeof(dir));
             }
             atomic_store(&slow_ms, ms);
+            if (is_first) {
+                seen_mark(path);
+            }
         }
         if (file != NULL) {
             (void)fclose(file);
