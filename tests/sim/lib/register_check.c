@@ -57,19 +57,26 @@ static uint64_t first_end(const struct search *s, uint64_t done)
     return first;
 }
 
-static bool search_from(struct search *s, uint64_t done, uint64_t value)
+/*
+ * `former` is the value before the last operation if that one's outcome is unknown, and otherwise NULL. Such an operation can as well
+ * take effect later or never, unless the next one depends on it. Without this rule, every subset of them would be tried.
+ */
+static bool search_from(struct search *s, uint64_t done, uint64_t value, const uint64_t *former)
 {
     if ((done & s->needed) == s->needed) {
         return true;
     }
-    if (!state_new(s, done, value)) {
+    if (former == NULL && !state_new(s, done, value)) {
         return false;
     }
     uint64_t limit = first_end(s, done);
     for (unsigned i = 0; i < s->count; i++) {
         uint64_t next;
-        if ((done >> i & 1) == 0 && s->ops[i].began <= limit && op_fits(&s->ops[i], value, &next) &&
-            search_from(s, done | UINT64_C(1) << i, next)) {
+        const struct register_op *op = &s->ops[i];
+        if ((done >> i & 1) != 0 || op->began > limit || (former != NULL && op_fits(op, *former, &next))) {
+            continue;
+        }
+        if (op_fits(op, value, &next) && search_from(s, done | UINT64_C(1) << i, next, op->ended == UINT64_MAX ? &value : NULL)) {
             return true;
         }
     }
@@ -84,7 +91,7 @@ bool register_check(const struct register_op *ops, unsigned count)
         s.needed |= ops[i].ended != UINT64_MAX ? UINT64_C(1) << i : 0;
     }
     s.seen = mem_zalloc(TABLE_SIZE * sizeof(*s.seen));
-    bool holds = search_from(&s, 0, 0);
+    bool holds = search_from(&s, 0, 0, NULL);
     mem_free(s.seen);
     return holds;
 }
