@@ -78,9 +78,8 @@ def two_of_six_that_are_missed_at_a_start_need_one_command():
             pull(machine.disks[0])
             insert(machine.disks[0])
         cluster.start_all()
-        until(lambda: f"the status names the option: {cluster.status([whole])}", lambda: "--start-without" in cluster.status([whole]).error)
-        said = cluster.status([whole]).error
-        folder_id = re.search(rf"{first.disks[0]}:.*?--start-without (\w+)", said)[1]
+        folder_id = until(lambda: f"the status names the option: {cluster.status([whole])}",
+                          lambda: re.search(rf"{first.disks[0]}:.*?--start-without (\w+)", cluster.status([whole]).error))[1]
         first.stop()
         cluster.start(first, "--start-without", folder_id)
         cluster.await_complete()
