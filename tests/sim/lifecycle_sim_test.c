@@ -33,7 +33,8 @@
 #define STEP_MS 400
 #define DAY_MS 2000
 #define YEAR_MS INT64_C(31536000000)
-#define QUIET_MS 1500000   /* after healing, until all that is due must have gone: a marker is as late as its worker's clock was ahead */
+/* After healing, until all that is due must have gone. A marker is as late as its worker's clock was ahead, up to the margin. */
+#define QUIET_MS (1500000 + META_LOCK_MARGIN_MS)
 #define ARENA_BYTES (8u << 20)
 #define FAULTS                                                                                                                  \
     (1u << FAULT_VOTER_CRASH | 1u << FAULT_PARTITION | 1u << FAULT_DISCONNECT | 1u << FAULT_SLOW | 1u << FAULT_BLACKOUT |          \

@@ -1719,7 +1719,11 @@ static void random_run(uint64_t seed)
         }
     }
     char *value = NULL;
-    assert_int_equal(get(leader_of(w), "register", &value), ERRC_OK);
+    struct member *leader = leader_of(w);
+    if (get(leader, "register", &value) != ERRC_OK) { /* only because the lead has changed once more, as in put_settled() */
+        assert_false(status_of(leader)->serving);
+        assert_int_equal(get(leader_of(w), "register", &value), ERRC_OK);
+    }
     assert_true(strtoul(value, NULL, 10) >= least);
     mem_free(value);
     put_settled(w, "k10");
