@@ -123,6 +123,12 @@ static bool is_held_up(const struct round *round, struct tally tally)
     return (uses_hung_disk || may_use_detached_disk) && (!listed->is_running || listed->is_stalled);
 }
 
+/* The voter may have opened a new folder just before its disk hung, so that no round saw its identity there. */
+static bool offered_folder_is_gone(const struct round *round, const struct dir_facts *dir)
+{
+    return dir->is_offered_to_voter && dir->voter.state == COPY_NONE && !own_voter_is_unknown_in(&round->state->record, dir);
+}
+
 void voter_spread_plan(struct round *round)
 {
     const struct machine_facts *facts = round->facts;
@@ -131,7 +137,8 @@ void voter_spread_plan(struct round *round)
     }
     FOR_EACH_OF (dir, facts->dirs, facts->dir_count) {
         bool *had_folder = &round->state->had_voter_folder[index_of(round, dir)];
-        *had_folder = facts->roles[CHILD_VOTER].is_running && !dir->is_released_by_voter && (*had_folder || has_own_copy(round, dir));
+        *had_folder = facts->roles[CHILD_VOTER].is_running && !dir->is_released_by_voter &&
+                      (*had_folder || has_own_copy(round, dir) || offered_folder_is_gone(round, dir));
     }
     if (round->state->voter.stage != VOTER_MEMBER) {
         return;
