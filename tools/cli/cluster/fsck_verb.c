@@ -1,4 +1,6 @@
 /* `cairn fsck`: begins a run on the server, shows how far it is, prints what it found. */
+#include "tools/cli/cluster/fsck_run.h"
+
 #include "common/base/mem.h"
 #include "common/base/wording.h"
 #include "tools/cli/admin_format.h"
@@ -111,7 +113,7 @@ static enum errc run_await(const struct command_call *call, const struct connect
     return ERRC_OK;
 }
 
-int fsck_command(const struct command_call *call)
+int fsck_run(const struct command_call *call, const char *expected_kind)
 {
     struct connection leader;
     struct error e = ERROR_INIT;
@@ -124,6 +126,14 @@ int fsck_command(const struct command_call *call)
         return EXIT_FAILED;
     }
     bool clean = json_is_true(json_object_get(json, "clean"));
+    if (expected_kind != NULL && strcmp(format_text(json, "state"), "done") == 0) {
+        clean = format_number(json, "finding_count") == format_number(json_object_get(json, "findings_by_kind"), expected_kind);
+    }
     (void)admin_answer_print(call, json, format_fsck);
     return clean ? 0 : EXIT_FAILED;
+}
+
+int fsck_command(const struct command_call *call)
+{
+    return fsck_run(call, NULL);
 }

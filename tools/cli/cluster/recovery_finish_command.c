@@ -2,6 +2,7 @@
 #include "tools/cli/admin_format.h"
 #include "tools/cli/admin_run.h"
 #include "tools/cli/cluster/cluster_verb.h"
+#include "tools/cli/cluster/fsck_run.h"
 #include "tools/cli/cluster/salvage_run.h"
 #include "tools/cli/objects/dialog.h"
 
@@ -161,7 +162,11 @@ int recovery_finish_command(const struct command_call *call)
         finish_post(call, resumes, &after, &e) != ERRC_OK) {
         return admin_fail(&e);
     }
-    const int status = fsck_command(call);
+    /* Discarded shards stay on the disks until the next sweep. */
+    const int status = fsck_run(call, discards ? "shard_orphan" : NULL);
+    if (discards) {
+        (void)printf("Discarded shards are freed within minutes. Until then, the check lists them as shard_orphan.\n");
+    }
     (void)printf(status == 0
                      ? "The restore is finished.\n"
                      : "The restore is finished, but the check was not clean. Run 'cairn fsck' again once 'cairn status' says ok.\n");
