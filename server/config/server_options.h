@@ -34,7 +34,7 @@ enum server_command {
 #define SERVER_FRONT (SERVER_ALL | SERVER_GATEWAY)                                   /* serve S3 */
 #define SERVER_JOIN_MAX 16
 
-#define OPTION_ROWS_MAX  104
+#define OPTION_ROWS_MAX   104
 #define VOTER_FOLDER_NAME "voter" /* in each directory of `cairn server --cluster` */
 
 #define SERVER_TEXTS_MAX (2 * SERVER_DIRS_MAX + 2 * SERVER_DOMAINS_MAX)

@@ -46,7 +46,8 @@ static enum errc buckets_list(const struct export_dirs *dirs, json_t *names, uin
 }
 
 /* An import that is under way counts, because the walk reports it like any other migration. */
-static enum errc import_find(struct stopped_store *store, struct slice bucket, uint64_t last_write_ns, bool *ret_is_imported, struct error *e)
+static enum errc import_find(struct stopped_store *store, struct slice bucket, uint64_t last_write_ns, bool *ret_is_imported,
+                             struct error *e)
 {
     META_CALL(call);
     const struct meta_documents_reply *reply = &call.op.documents;

@@ -229,6 +229,15 @@ static enum errc named_remote_add(struct restore_sources *sources, struct error 
     return ERRC_OK;
 }
 
+/* An unreadable backup has no place in the log, but its name begins with its time. */
+static bool remote_is_older(const struct restore_source *source, const struct restore_source *known)
+{
+    if (source->problem.code != ERRC_OK) {
+        return strcmp(source->name, known->name) < 0;
+    }
+    return terms_share_history(known->point.term, source->point.term) && backup_point_compare(source->point, known->point) <= 0;
+}
+
 /* Of the many backups of a history, only the newest can be chosen without being named. */
 static void on_remote_backup(void *data, const struct remote_backup *backup)
 {
@@ -237,9 +246,7 @@ static void on_remote_backup(void *data, const struct remote_backup *backup)
     source.point = backup->point;
     source.problem = backup->problem;
     FOR_EACH_OF (known, sources->list, sources->facts.count) {
-        const bool is_older = source.problem.code != ERRC_OK || (terms_share_history(known->point.term, source.point.term) &&
-                                                                 backup_point_compare(source.point, known->point) <= 0);
-        if (known->kind == SOURCE_REMOTE && known->state == SOURCE_READABLE && is_older && !source.is_named) {
+        if (known->kind == SOURCE_REMOTE && known->state == SOURCE_READABLE && remote_is_older(&source, known) && !source.is_named) {
             return;
         }
     }

@@ -247,6 +247,32 @@ def an_unreadable_source_is_named(world):
     cluster.await_writes()
 
 
+def a_newer_remote_backup_that_is_damaged_is_named(world):
+    cluster = machines(world)
+    schedule(cluster)
+    cluster.run("metadata", "backup", "--to", *cluster.backup_place(), env=shifted_clock(world.base, 600))
+    vault = world.vault.s3()
+    [manifest] = [key for key in vault.list_all("backups", "c/") if key.endswith(".json")]
+    ok(vault.put("backups", manifest, b"damaged"))
+    cluster.await_backup()
+    cluster.lose_voters()
+    printed = cluster.restore_from_disks()
+    true(manifest.rpartition("/")[2] in printed, printed)
+
+
+def discarded_shards_do_not_fail_the_last_check(world):
+    cluster = machines(world)
+    model = Model(cluster, random.Random(5))
+    cluster.back_up()
+    model.upload(cluster.s3())
+    cluster.lose_voters()
+    cluster.restore_from_disks(*remote_words(cluster))
+    cluster.finish()
+    cluster.settle()
+    cluster.insist("fsck")
+    says(cluster.run("recovery", "finish", "--yes", "--discard"), "Discarded   the rest of")
+
+
 def a_later_rollback_is_not_reported_as_lossless(world):
     cluster = machines(world)
     cluster.await_backup()
@@ -298,5 +324,6 @@ if __name__ == "__main__":
                               a_surviving_role_is_read_and_fenced, a_released_command_leaves_the_better_backup,
                               a_salvage_undoes_no_later_request, finish_resumes_what_a_trial_leaves_paused,
                               revoked_access_waits_for_a_review, an_unreadable_source_is_named,
+                              a_newer_remote_backup_that_is_damaged_is_named, discarded_shards_do_not_fail_the_last_check,
                               a_later_rollback_is_not_reported_as_lossless, a_wrong_clock_does_not_choose_the_backup,
                               a_password_manager_may_reformat_the_file])

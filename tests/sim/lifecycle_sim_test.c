@@ -34,7 +34,7 @@
 #define DAY_MS 2000
 #define YEAR_MS INT64_C(31536000000)
 /* After healing, until all that is due must have gone. A marker is as late as its worker's clock was ahead, up to the margin. */
-#define QUIET_MS (1500000 + META_LOCK_MARGIN_MS)
+#define QUIET_MS    (1500000 + META_LOCK_MARGIN_MS)
 #define ARENA_BYTES (8u << 20)
 #define FAULTS                                                                                                                  \
     (1u << FAULT_VOTER_CRASH | 1u << FAULT_PARTITION | 1u << FAULT_DISCONNECT | 1u << FAULT_SLOW | 1u << FAULT_BLACKOUT |          \
