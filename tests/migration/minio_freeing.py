@@ -235,8 +235,9 @@ def status_tells_of_drives_and_writes(world):
     up.ask(*RECLAIM, "--force", "--accept-writes", "--accept-weaker", "--wait")
     finish(up)
     assert_bodies(up.boto, bodies, "at the end")
-    hang.touch()
     equal(sorted(name for name in notices(up) if name.startswith("minio")), ["minio_import_finished", "minio_import_skipped"], "notices")
+    hang.touch()
+    equal(sorted(name for name in notices(up) if name.startswith("minio")), ["minio_drives_missing", "minio_import_skipped"], "notices")
     hang.unlink()
 
 

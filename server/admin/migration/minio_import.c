@@ -204,7 +204,11 @@ static void end_advise(const struct import_status *status)
                COUNT_OF(abandoned_count, "bucket"));
         return;
     }
-    if (disk_freeing_wrote_since(status->accepted_write_ns, 0, status->tally->finished_ms)) {
+    if (!status->has_state) {
+        drives_advise(status);
+        return;
+    }
+    if (disk_freeing_wrote_since(MAX(status->accepted_write_ns, status->state.last_write_ns), 0, status->tally->finished_ms)) {
         advise(status->notices, "minio_has_written", MIGRATE("status"),
                "MinIO has run since a bucket's import was finished, so its files are the only copy of what it stored then. Copy that "
                "through MinIO before you delete them.");
@@ -263,11 +267,11 @@ enum errc minio_import_status_add(struct server *server, const json_t *record, c
                                     .source = server->minio_source,
                                     .accepted_write_ns = (uint64_t)number_of(record, "accepted_write_ns"),
                                     .notices = notices };
+    status.has_state = status.source != NULL && drive_watch_look(status.source->watch, STATUS_PATIENCE_SECONDS, &status.state);
     if (tally->open_count == 0) {
         end_advise(&status);
     } else if (class_code_standard(server, &code, e) == ERRC_OK) {
         status.room_bytes = room_estimate(server, code, tally);
-        status.has_state = status.source != NULL && drive_watch_look(status.source->watch, STATUS_PATIENCE_SECONDS, &status.state);
         drives_advise(&status);
         progress_advise(&status);
     } else {

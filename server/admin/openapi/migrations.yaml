@@ -97,7 +97,7 @@ types:
     room_bytes: integer | null -- The bytes of objects that the import may still write.
     fits: boolean
     is_freeing: boolean -- Whether `cairn migrate reclaim` has ever been accepted.
-    missing_drives: integer | null -- Null if no bucket is open, or the drives do not answer.
+    missing_drives: integer | null -- Null if the drives do not answer.
     minio_has_written: boolean | null -- Since the import began. Null likewise.
     next: string | null -- The next command.
     notices: MinioImportNotice[]
