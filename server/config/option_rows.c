@@ -42,7 +42,8 @@ const struct option_row option_rows[OPTION_ROWS_MAX] = {
       .more = "Give it for one start only. With it, a machine whose disks are all mounted late can create a second, empty store." },
     { "accept-minio-writes", NULL, OPTION_SWITCH, .commands = SERVER_ALL, TO(accepts_minio_writes),
       .help = "start on MinIO's drives although MinIO has run on them since their import began",
-      .more = "Give it for one start only. Users, keys and policies that MinIO has changed meanwhile stay as they were imported." },
+      .more = "Give it for one start only. Users, keys and policies that MinIO has changed meanwhile stay as they were imported. Where "
+              "a key was also changed through Cairn, what MinIO wrote may be lost." },
     { "medium", "MEDIUM[:DIR]", OPTION_TEXT, .commands = SERVER_ALL | SERVER_STORAGE_NODE, LIST(media, media_count, SERVER_DIRS_MAX),
       .help = "the medium (hdd, ssd, nvme) for all directories, or of those that match DIR; may be repeated", .otherwise = "detected",
       .more = "DIR may be a parent directory, and may contain wildcards. 'cairn disk medium' overrides this option.", .example = "hdd" },

@@ -6,10 +6,12 @@
 #include "features/migration/disks/disk_freeing.h"
 #include "features/migration/disks/disk_listing.h"
 #include "features/remote/pool/local_source.h"
+#include "features/service/json_setting.h"
 #include "gateway/s3/s3_name.h"
 #include "server/datadir/minio_layout.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 static enum errc drives_list(char *const *paths, unsigned count, json_t *names, uint64_t *ret_write_ns, struct error *e)
 {
@@ -73,6 +75,14 @@ enum errc minio_remains_list(struct stopped_store *store, json_t *names, struct 
     json_auto_t *buckets = json_array();
     uint64_t last_write_ns = 0;
     enum errc rc = buckets_list(store->dirs, buckets, &last_write_ns, e);
+    if (rc != ERRC_OK || json_array_size(buckets) == 0) {
+        return rc;
+    }
+    json_auto_t *record = json_setting_get(&store->context, SETTING_MINIO_DRIVES, e);
+    if (record == NULL) {
+        return e->code;
+    }
+    last_write_ns = MAX(last_write_ns, disk_freeing_recorded_write_ns(record));
     for (size_t i = 0; i < json_array_size(buckets) && rc == ERRC_OK; i++) {
         json_t *name = json_array_get(buckets, i);
         bool is_imported = false;

@@ -303,15 +303,13 @@ static uint64_t record_number(const json_t *record, const char *name)
 static enum errc later_writes_check(struct server *server, const struct drive_view *view, json_t *record, struct error *e)
 {
     const uint64_t last_write_ns = drive_state_read(view).last_write_ns;
-    const uint64_t known_ns = MAX(record_number(record, "last_write_ns"), record_number(record, "accepted_write_ns"));
-    if (!disk_freeing_wrote_since(last_write_ns, known_ns, record_number(record, "began_ms"))) {
+    if (!disk_freeing_wrote_since(last_write_ns, disk_freeing_recorded_write_ns(record), record_number(record, "began_ms"))) {
         return ERRC_OK;
     }
     if (!server->options.accepts_minio_writes) {
         return error_set(e, ERRC_CONFLICT,
-                         "MinIO has run since the import began, so users and objects may be outdated. Start once with "
-                         "--accept-minio-writes and repeat its changes, or give up Cairn's own writes: move '" MINIO_LAYOUT_FOLDER
-                         "' out of each directory");
+                         "MinIO has run since the import began, or its files were copied without their times. Users and objects may be "
+                         "outdated: read docs/reference/from-minio.md, and start once with --accept-minio-writes");
     }
     json_number_set(record, "accepted_write_ns", last_write_ns);
     return json_setting_put(&server->context, SETTING_MINIO_DRIVES, json_incref(record), e);

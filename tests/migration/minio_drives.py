@@ -460,7 +460,7 @@ def a_second_switch_needs_the_operators_word(world):
     up.stop()
     refused = world.spawn(minio.drives, env=minio.shared_variables())
     equal(refused.wait_for_end(), 1, "the exit status once MinIO has run")
-    has(refused.log, ["MinIO has run since", "--accept-minio-writes", "out of each directory"], "the message")
+    has(refused.log, ["MinIO has run since", "--accept-minio-writes", "from-minio.md"], "the message")
     minio.cairn("--accept-minio-writes").stop()
     up = minio.cairn()
     equal([row["id"] for row in up.ask("status")["notices"] if row["id"].startswith("minio")], ["minio_has_written"], "the notices")

@@ -236,9 +236,33 @@ def status_tells_of_drives_and_writes(world):
     finish(up)
     assert_bodies(up.boto, bodies, "at the end")
     equal(sorted(name for name in notices(up) if name.startswith("minio")), ["minio_import_finished", "minio_import_skipped"], "notices")
+    has(notices(up)["minio_import_finished"]["text"], "MinIO ran meanwhile", "the last notice")
     hang.touch()
     equal(sorted(name for name in notices(up) if name.startswith("minio")), ["minio_drives_missing", "minio_import_skipped"], "notices")
     hang.unlink()
+
+
+def locked_drives_do_not_hide_minios_later_writes(world):
+    minio = DrivesMinio(world, 1, has_key=False)
+    put_keys(minio, ("key",))
+    minio.boto.create_bucket(Bucket="done")
+    up = minio.cairn()
+    up.ask("migrate", "status", "--wait")
+    for step in ("verify", "finish"):
+        up.ask("migrate", step, REMOTE, "done")
+    minio.start()
+    minio.boto.put_object(Bucket="done", Key="later", Body=b"only MinIO has it")
+    minio.stop()
+    has(notices(up)["minio_has_written"]["text"], "already finished", "the notice while a bucket is open")
+    has(up.run(*RECLAIM, "bucket", "--force", status=1).stderr, "finished buckets", "the refusal")
+    up.ask(*RECLAIM, "bucket", "--force", "--accept-writes", "--wait")
+    for step in ("verify", "finish"):
+        up.ask("migrate", step, REMOTE, "bucket")
+    has(notices(up)["minio_has_written"]["text"], "only copy", "the notice at the end")
+    up.stop()
+    export = world.cairn("export", *minio.drives, "--to", f"{world.base}/out", "--scratch", world.base)
+    equal(export.returncode, 1, "the exit status of the export")
+    has(Path(world.base, "out/unreadable.jsonl").read_text(), '"done"', "what the export lacks")
 
 
 def freeing_stops_while_it_is_unsafe(world):
@@ -406,5 +430,5 @@ if __name__ == "__main__":
         one_drive, four_drives_of_the_oldest_release, only_what_is_proved_is_freed, less_parity_needs_the_option,
         a_copy_that_lacks_a_disk_is_not_enough, status_tells_of_drives_and_writes, freeing_stops_while_it_is_unsafe,
         a_full_disk_under_clients, a_key_that_is_larger_than_the_room, the_guards_outlast_minios_files,
-        a_loss_that_nobody_has_noticed_is_found_first, a_running_minio_is_locked_out,
+        a_loss_that_nobody_has_noticed_is_found_first, a_running_minio_is_locked_out, locked_drives_do_not_hide_minios_later_writes,
         a_crash_at_each_step_of_the_first_start, a_crash_at_each_step_of_freeing)})

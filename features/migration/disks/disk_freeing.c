@@ -3,6 +3,8 @@
 #include "features/migration/disks/disk_object.h"
 #include "features/migration/disks/key_removal.h"
 
+#include <sys/param.h>
+
 #define NS_PER_MS 1000000
 
 bool disk_freeing_sees_writes(const struct minio_drives *drives, const struct drive_state *state)
@@ -13,6 +15,13 @@ bool disk_freeing_sees_writes(const struct minio_drives *drives, const struct dr
 bool disk_freeing_wrote_since(uint64_t last_write_ns, uint64_t known_ns, uint64_t wall_ms)
 {
     return last_write_ns > known_ns && last_write_ns / NS_PER_MS >= wall_ms;
+}
+
+uint64_t disk_freeing_recorded_write_ns(const json_t *record)
+{
+    const json_int_t known_ns = json_integer_value(json_object_get(record, "last_write_ns"));
+    const json_int_t accepted_ns = json_integer_value(json_object_get(record, "accepted_write_ns"));
+    return (uint64_t)MAX(known_ns, accepted_ns);
 }
 
 enum errc disk_freeing_check(const struct drive_view *view, struct error *e)

@@ -113,6 +113,8 @@ struct import_status {
     bool has_state;
     struct drive_state state;
     uint64_t accepted_write_ns; /* MinIO's last write that a start has accepted; 0: none */
+    uint64_t last_write_ns;     /* MinIO's last write, by the record and the drives */
+    uint64_t began_ms;
     uint64_t room_bytes;
     json_t *notices;
 };
@@ -120,6 +122,11 @@ struct import_status {
 static bool sees_writes(const struct import_status *status)
 {
     return status->has_state && disk_freeing_sees_writes(status->source->drives, &status->state);
+}
+
+static bool wrote_after_a_finish(const struct import_status *status)
+{
+    return status->tally->finished_ms != 0 && disk_freeing_wrote_since(status->last_write_ns, 0, status->tally->finished_ms);
 }
 
 /* A copy that frees needs room only for the keys that it is working on. */
@@ -190,7 +197,8 @@ static void drives_advise(const struct import_status *status)
     if (sees_writes(status)) {
         advise(status->notices, "minio_has_written", MIGRATE("verify"),
                "MinIO has written to its drives since the import began. Stop it if it still runs, perhaps in another container. "
-               "Freeing is stopped, and earlier comparisons do not count.%s",
+               "Freeing is stopped, and earlier comparisons do not count.%s%s",
+               wrote_after_a_finish(status) ? " Buckets that were already finished do not get what it stored." : "",
                status->state.last_write_ns > status->accepted_write_ns ? " The next start needs --accept-minio-writes." : "");
     }
 }
@@ -208,16 +216,18 @@ static void end_advise(const struct import_status *status)
         drives_advise(status);
         return;
     }
-    if (disk_freeing_wrote_since(MAX(status->accepted_write_ns, status->state.last_write_ns), 0, status->tally->finished_ms)) {
+    if (wrote_after_a_finish(status)) {
         advise(status->notices, "minio_has_written", MIGRATE("status"),
                "MinIO has run since a bucket's import was finished, so its files are the only copy of what it stored then. Copy that "
                "through MinIO before you delete them.");
         return;
     }
+    const bool wrote_meanwhile = disk_freeing_wrote_since(status->last_write_ns, 0, status->began_ms);
     advise(status->notices, "minio_import_finished", "cairn space",
-           "The import from MinIO's drives has finished. If you left out a bucket or finished one with --force, MinIO's files are the "
+           "The import from MinIO's drives has finished.%s If you left out a bucket or finished one with --force, MinIO's files are the "
            "only copy of what is missing here. Otherwise, get the room back by deleting .minio.sys and the buckets' folders on each "
-           "drive, but not .cairn. This notice ends at the next start without them.");
+           "drive, but not .cairn. This notice ends at the next start without them.",
+           wrote_meanwhile ? " MinIO ran meanwhile: what it wrote to keys that were also changed through Cairn is missing." : "");
 }
 
 static void skipped_advise(const struct import_status *status, const json_t *record)
@@ -266,8 +276,10 @@ enum errc minio_import_status_add(struct server *server, const json_t *record, c
     struct import_status status = { .tally = tally,
                                     .source = server->minio_source,
                                     .accepted_write_ns = (uint64_t)number_of(record, "accepted_write_ns"),
+                                    .began_ms = (uint64_t)number_of(record, "began_ms"),
                                     .notices = notices };
     status.has_state = status.source != NULL && drive_watch_look(status.source->watch, STATUS_PATIENCE_SECONDS, &status.state);
+    status.last_write_ns = MAX(disk_freeing_recorded_write_ns(record), status.state.last_write_ns);
     if (tally->open_count == 0) {
         end_advise(&status);
     } else if (class_code_standard(server, &code, e) == ERRC_OK) {

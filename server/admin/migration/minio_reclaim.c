@@ -30,8 +30,8 @@ static unsigned drives_check(const struct admin_query *query, struct drive_state
     }
     if (disk_freeing_sees_writes(source->drives, ret_state) && !flag_of(query, "accept_writes")) {
         return server_fail(e, 409,
-                           "MinIO has written to its drives since the import began. Stop it, and add --accept-writes. "
-                           "Where a key was also changed through Cairn, what MinIO wrote may then be lost");
+                           "MinIO has written since the import began. Copy what it stored in finished buckets, stop it, and add "
+                           "--accept-writes. Where a key was also changed through Cairn, what MinIO wrote may then be lost");
     }
     if (!atomic_load(&source->drives->is_being_freed) && !flag_of(query, "force")) {
         return server_fail(e, 409,
