@@ -35,6 +35,11 @@ def compare(server, wrote):
     equal(sorted(set(s3.list_all(BUCKET)) & set(wrote)), sorted(wrote), "listing")
 
 
+def erase(disk):
+    """A running server may create a file in a folder that has just been emptied."""
+    until(f"{disk} is deleted", lambda: shutil.rmtree(disk, ignore_errors=True) or not os.path.exists(disk))
+
+
 def await_disks(server, count):
     """A server goes on reading its open files until it notices that their directory is gone."""
     until(f"{count} disks are in service", lambda: server.metric_or("cairn_disk_up", None) == count)
@@ -92,7 +97,7 @@ def removed_under_traffic(counter, disks, m):
         traffic.start()
         traffic.await_rounds(10)
         for disk in server.disks[:m]:
-            shutil.rmtree(disk)
+            erase(disk)
             traffic.await_rounds(10)
         await_disks(server, disks - m)
         traffic.await_rounds(10)
@@ -129,7 +134,7 @@ def removed_under_traffic(counter, disks, m):
         """Only what was really rebuilt survives the loss of m others."""
         await_disks(server, disks)  # the metric may be from before the replacement
         for disk in server.disks[m:2 * m]:
-            shutil.rmtree(disk)
+            erase(disk)
         await_disks(server, disks - m)
         compare(server, wrote)
 
@@ -151,7 +156,7 @@ def replaced_while_running(counter):
         server.s3().make_bucket(BUCKET)
         wrote = fill(server, source, "a")
         for disk in server.disks[:2]:
-            shutil.rmtree(disk)
+            erase(disk)
         await_disks(server, 4)
         wrote.update(fill(server, source, "b", 1))
         for disk in server.disks[:2]:
@@ -160,7 +165,7 @@ def replaced_while_running(counter):
         server.wait_repaired(120)
         await_disks(server, 6)
         for disk in server.disks[2:4]:  # only what was rebuilt survives this
-            shutil.rmtree(disk)
+            erase(disk)
         await_disks(server, 4)
         compare(server, wrote)
 
@@ -185,7 +190,7 @@ def too_many(counter):
         server.stop()
         for disk in server.disks[:3]:
             if os.path.isdir(disk):
-                shutil.rmtree(disk)
+                erase(disk)
             os.rename(disk + ".aside", disk)
         for disk in server.disks[:3]:
             os.rename(disk, disk + ".aside")
@@ -208,7 +213,7 @@ def too_many(counter):
         server.kill()
         for disk in aside:
             if os.path.isdir(disk):
-                shutil.rmtree(disk)
+                erase(disk)
             os.rename(disk + ".aside", disk)
         server.start()
         compare(server, wrote)
