@@ -278,8 +278,10 @@ enum errc minio_import_status_add(struct server *server, const json_t *record, c
                                     .accepted_write_ns = (uint64_t)number_of(record, "accepted_write_ns"),
                                     .began_ms = (uint64_t)number_of(record, "began_ms"),
                                     .notices = notices };
-    status.has_state = status.source != NULL && drive_watch_look(status.source->watch, STATUS_PATIENCE_SECONDS, &status.state);
-    status.last_write_ns = MAX(disk_freeing_recorded_write_ns(record), status.state.last_write_ns);
+    struct drive_state state = { .last_write_ns = 0 };
+    status.has_state = status.source != NULL && drive_watch_look(status.source->watch, STATUS_PATIENCE_SECONDS, &state);
+    status.state = state;
+    status.last_write_ns = MAX(disk_freeing_recorded_write_ns(record), state.last_write_ns);
     if (tally->open_count == 0) {
         end_advise(&status);
     } else if (class_code_standard(server, &code, e) == ERRC_OK) {
