@@ -272,6 +272,25 @@ def joins(cluster):
             equal(child.wait(60), 0, "end of a voter")
 
 
+def a_voter_that_waits_lists_the_members_only_for_root(_world):
+    def case(cluster):
+        voters = voters_of(cluster)
+        for voter in voters:
+            cluster.tool("kill", voter["name"])
+        alone = voters[0]
+        with subprocess.Popen([BINARY, "metadata", "--data", alone["data"], "--listen", alone["listen"], "--admin-listen", alone["admin"]],
+                              stderr=subprocess.DEVNULL) as process:
+            try:
+                equal(len(until("it answers", lambda: metadata_list(cluster, alone["admin"]))["members"]), 3, "the members")
+                guess = dict(os.environ, **cluster.key_variables) | {"CAIRN_SECRET_KEY": "a-wrong-secret"}
+                refused = subprocess.run([BINARY, "metadata", "list", "--json", "--admin", alone["admin"]], env=guess, capture_output=True,
+                                         text=True, timeout=60, check=False)
+                equal((refused.returncode, "members" in refused.stdout), (1, False), f"the answer to a wrong secret: {refused.stderr}")
+            finally:
+                process.kill()
+    with_cluster(case, nodes=3, disks=1, gateways=1, voters=3)
+
+
 CASES = {name: value for name, value in list(globals().items())
          if callable(value) and getattr(value, "__module__", "") == "__main__" and name.startswith(("the_", "a_", "every_", "voters_join"))}
 

@@ -478,6 +478,30 @@ def a_voter_takes_a_key_file(world):
     with_cluster(case, nodes=3, disks=1, gateways=1)
 
 
+def a_voter_rotates_the_key_that_a_service_wraps(world):
+    def case(cluster):
+        def restart():
+            cluster.tool("restart", voter["name"])
+            until("it answers", lambda: cluster.try_cli("status"))
+            return cluster.status()["master_key"]
+        voter, service = voters_of(cluster)[0], Path(world.base, "service")
+        fill(cluster.s3())
+        Path(world.base, "token").write_text("a-token\n")
+        service.write_text(f"transit=http://127.0.0.1:{mock.server_port}\nkey=cairn\ntoken-file={world.base}/token\n")
+        options_set(cluster, voter["name"], "--master-key-file", str(service))
+        before, rotated = restart()["id"], cluster.ask("master-key", "rotate")["id"]
+        true(rotated != before, "the key stayed")
+        equal((restart()["id"], opens([voter["data"]])), (rotated, None), "the key after a restart, and the directory alone")
+        cluster.tool("restart", "gateway1")
+        true(cluster.ready("gateway1"), "the gateway is not ready")
+        check(cluster.s3())
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), TransitMock) as mock:
+        mock.held = {}
+        threading.Thread(target=mock.serve_forever, args=(0.05,), daemon=True).start()
+        with_cluster(case, nodes=3, disks=1, gateways=1)
+        mock.shutdown()
+
+
 # ---- where no secret may be ----
 
 def no_core_file_unless_it_is_asked_for(world):
@@ -551,7 +575,8 @@ CASES = (the_vector_of_the_document, any_four_of_six_open_and_three_do_not, k_of
          a_replaced_disk_holds_a_share_of_nothing, a_class_that_bears_more_losses_lowers_the_threshold,
          a_change_of_the_key_file_is_killed_at_each_step, a_key_service_wraps_it, voters_share_it, shares_follow_the_voters,
          the_old_key_file_is_needed_while_a_directory_is_offline, a_recovery_file_with_other_line_ends_starts_a_server,
-a_voter_takes_a_key_file, without_any_key_what_is_not_encrypted_is_served, a_split_is_killed_at_each_step)
+         a_voter_takes_a_key_file, without_any_key_what_is_not_encrypted_is_served, a_split_is_killed_at_each_step,
+         a_voter_rotates_the_key_that_a_service_wraps)
 
 if __name__ == "__main__":
     run_cases("master_key", {case.__name__: case for case in CASES})

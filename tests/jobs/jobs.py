@@ -15,6 +15,7 @@ import urllib.parse
 
 from tests.cluster.cluster_world import await_idle_job_worker, leader_of, pattern, with_cluster
 from tests.harness.any_store import any_store
+from tests.harness.preload import shifted_clock
 from tests.harness.s3http import S3, md5_base64
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.harness.waiting import until
@@ -360,6 +361,20 @@ def a_pass_that_waits(world):
     equal(up.stop(), 0, "end")
 
 
+def ended_jobs_are_forgotten_after_30_days(world):
+    dirs, ids = world.dirs(1), []
+    for days in (0, 2, 31):
+        later = shifted_clock(world.base, days * 86400)
+        up = world.up(dirs, env=later)
+        if days == 0:
+            equal(up.s3().make_bucket("bucket").status, 200, "make bucket")
+        if days < 30:
+            ids.append(up.ask("batch", "delete", "--from", "s3://bucket/tmp/", "--wait", env=later)["id"])
+            up.stop()
+    until("the jump of the clock is confirmed", lambda: up.attempt("lifecycle", "confirm-day", env=later).returncode == 0)
+    until("only the newer job is left", lambda: [job["id"] for job in up.ask("job", "list", env=later)["jobs"]] == ids[1:])
+
+
 def refusals(world):
     up = any_store(world)
     s3 = up.s3()
@@ -449,4 +464,4 @@ def in_cluster(cluster):
 if __name__ == "__main__":
     run_cases("jobs", {case.__name__: case for case in (
         delete_and_tag, lists, copy_rename_and_clone, undo_and_the_past, change_class_and_verify, pause_cancel_and_restart,
-        beside_clients, a_pass_that_waits, refusals, killed_in_a_cluster)})
+        beside_clients, a_pass_that_waits, refusals, killed_in_a_cluster, ended_jobs_are_forgotten_after_30_days)})

@@ -104,6 +104,8 @@ def one_zone_alone_takes_no_write():
 def voters_are_spread_however_the_machines_join():
     with three_zones(zones="a,a,a,b,c") as cluster:
         equal({name: row["voters"] for name, row in zone_rows(cluster).items()}, {"a": 1, "b": 1, "c": 1}, "the voters of each zone")
+        rows = [line.split() for line in cluster.command("zone", "list").splitlines()]
+        equal([row[0] for row in rows if row[:1] in (["a"], ["b"], ["c"])], ["a", "b", "c"], "the rows of the table")
         assert cluster.try_command("machine", "remove", cluster.machines[4].name).returncode != 0, "the only machine of a zone was removed"
 
 

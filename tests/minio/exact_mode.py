@@ -150,6 +150,21 @@ def may_assume_role(side, who):
         return False
 
 
+def a_deny_sees_the_names_of_stored_tags(world):
+    public = statement("Allow", "GetObject", "bucket/*", Principal="*")
+    denial = statement("Deny", "*", "bucket/*", Principal="*",  # MinIO refuses this key with s3:GetObject alone
+                       Condition={"ForAnyValue:StringEquals": {"s3:RequestObjectTagKeys": ["secret"]}})
+    old, (side, _) = Side(Minio(world)), start(world, "minio-exact")
+    old.must("PUT", "/bucket")
+
+    def reads(one):
+        for key, tags in (("tagged", "a=b&secret=yes"), ("other", "a=b")):
+            one.must("PUT", f"/bucket/{key}", headers={"x-amz-tagging": tags})
+        one.must("PUT", "/bucket", "policy", json.dumps(policy_of(public, denial)))
+        return [read_status(one, f"/bucket/{key}") for key in ("tagged", "other")]
+    equal((reads(old), reads(side)), ([403, 200], [403, 200]), "anonymous reads at MinIO and at Cairn")
+
+
 def a_missing_referer_is_empty(world):
     conditions = [{operator: {"aws:Referer": [value]}} for value in ("", "*", "site")
                   for operator in ("StringEquals", "StringNotEquals", "StringLike", "StringNotLike", "ForAllValues:StringLike")]
@@ -339,7 +354,7 @@ CASES = (acls_are_not_stored_until_the_bucket_opts_in, the_first_public_grant_ra
          migrated_buckets_keep_their_behavior_in_any_store, a_bucket_lends_only_its_own_accounts_keys,
          only_policies_from_mc_have_minios_meaning, what_minio_lacks_gets_around_no_deny, answers_follow_the_mode,
          a_context_may_repeat_the_objects_arn, adopting_publishes_nothing, grants_can_be_given_and_revoked,
-         service_accounts_can_do_no_more_than_in_minio, a_missing_referer_is_empty)
+         service_accounts_can_do_no_more_than_in_minio, a_missing_referer_is_empty, a_deny_sees_the_names_of_stored_tags)
 
 if __name__ == "__main__":
     run_cases("exact_mode", {case.__name__: case for case in CASES})

@@ -273,6 +273,18 @@ def discarded_shards_do_not_fail_the_last_check(world):
     says(cluster.run("recovery", "finish", "--yes", "--discard"), "Discarded   the rest of")
 
 
+def what_an_abandoned_restore_left_is_removed(world):
+    cluster = machines(world)
+    model, machine = Model(cluster, random.Random(6)), cluster.nodes[0]
+    model.work(10)
+    machine.kill()
+    leftover = shutil.copytree(machine.data, machine.data.with_name("voter.restored"))
+    machine.start()
+    until("the copy is removed", lambda: not leftover.exists())
+    cluster.settle()
+    model.check()
+
+
 def a_later_rollback_is_not_reported_as_lossless(world):
     cluster = machines(world)
     cluster.await_backup()
@@ -325,5 +337,6 @@ if __name__ == "__main__":
                               a_salvage_undoes_no_later_request, finish_resumes_what_a_trial_leaves_paused,
                               revoked_access_waits_for_a_review, an_unreadable_source_is_named,
                               a_newer_remote_backup_that_is_damaged_is_named, discarded_shards_do_not_fail_the_last_check,
+                              what_an_abandoned_restore_left_is_removed,
                               a_later_rollback_is_not_reported_as_lossless, a_wrong_clock_does_not_choose_the_backup,
                               a_password_manager_may_reformat_the_file])

@@ -276,6 +276,10 @@ def grant_access(site):
     keys = {name: site.ask("user", "create", name, "--account", "root", "--policy", "readwrite")
             for name in ("app", "deleted", "disabled", "detached", "paused")}
     keys["member"] = site.ask("user", "create", "member", "--account", "root")
+    keys["inline"] = site.ask("user", "create", "inline", "--account", "root")
+    reading = site.home / "reading.json"
+    reading.write_text(json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}))
+    site.run("policy", "put", "reading", reading, "--user", "inline")
     site.run("group", "create", "team")
     site.run("policy", "attach", "readwrite", "--group", "team")
     site.run("group", "add", "team", "member")
@@ -296,6 +300,7 @@ def revoke_access(site, keys):
                 "user delete deleted": "user deleted was deleted here",
                 "user disable disabled": "user disabled was disabled here",
                 "policy detach readwrite --user detached": "policy readwrite of user detached was detached here",
+                "policy delete reading --user inline": "inline policy reading of user inline was removed here",
                 "group remove team member": "the membership in group team of user member was removed here",
                 "account suspend tenant": "the account of user tenant was suspended here",
                 "role delete deploy": "role deploy was deleted here"}
@@ -314,7 +319,7 @@ def a_rejoin_names_revocations_and_applies_them(world):
     second.run("user", "create", "new", "--account", "root")
     expected |= {f"key {new_key['access_key']} of user app was created there": False, "user new was created there": False}
     equal(changes_of(differences(first)), expected)
-    true("Revocations made only here: 9. THAT ACCESS COMES BACK" in first.change_role("rejoin", "--dry-run").stdout, "the preview warns")
+    true("Revocations made only here: 10. THAT ACCESS COMES BACK" in first.change_role("rejoin", "--dry-run").stdout, "the preview warns")
     equal([name for name, key in keys.items() if not can_read(second, key)], [], "a preview revokes nothing")
 
     first.change_role("rejoin", "--apply-revocations")

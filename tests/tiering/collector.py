@@ -130,7 +130,7 @@ def backups_keep_bundles(world):
     has(store.text("class", "list"), f"a metadata backup in {name}")
     has(store.text("metadata", "forget-backups", "elsewhere", status=1), "no such backup destination")
     has(store.text("metadata", "forget-backups", "x" * 2000, status=1), "1024")
-    has(store.text("metadata", "forget-backups", name), name)
+    has(store.text("recovery", "backup", "--forget", name), name)
     await_bundles(store, remote, 0)
 
 

@@ -1,6 +1,7 @@
 /* Multipart: compare-and-set of parts, complete and abort races, what is dropped, reading by range and part. */
 #include "common/base/bytes.h"
 #include "metadata/machine/key.h"
+#include "metadata/machine/machine_state.h"
 #include "tests/lib/kv_memory.h"
 #include "tests/lib/machine_fixture.h"
 
@@ -209,6 +210,28 @@ static void read_by_range_and_part(void **state)
     assert_int_equal(reply.extents[0].object_offset, 2000);
     query.part_number = 4;
     assert_int_equal(fixture_get(&f, &query).outcome, META_NO_PART);
+    fixture_close(&f);
+}
+
+static void only_the_newest_completions_can_be_repeated(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f);
+    const uint64_t bucket = fixture_bucket(&f, "bucket", META_VERSIONING_UNSET);
+    static const uint16_t numbers[] = { 1 };
+    struct upload oldest[2];
+    for (unsigned i = 0; i <= COMPLETED_MAX; i++) {
+        struct upload upload = create(&f, bucket, i == 0 ? "first" : "later");
+        assert_int_equal(part_put(&f, &upload, 1, 'a', 0).outcome, META_OK);
+        assert_int_equal(complete(&f, &upload, numbers, "a", PART_BYTES).outcome, META_OK);
+        if (i < 2) {
+            oldest[i] = upload;
+        }
+    }
+    assert_int_equal(complete(&f, &oldest[0], numbers, "a", PART_BYTES).outcome, META_NO_UPLOAD);
+    assert_int_equal(complete(&f, &oldest[1], numbers, "a", PART_BYTES).outcome, META_OK);
+    assert_int_equal(fixture_head(&f, bucket, "first").outcome, META_OK);
     fixture_close(&f);
 }
 
@@ -714,6 +737,7 @@ int main(void)
         cmocka_unit_test(complete_moves_listed_parts),
         cmocka_unit_test(read_by_range_and_part),
         cmocka_unit_test(abort_and_complete_race),
+        cmocka_unit_test(only_the_newest_completions_can_be_repeated),
         cmocka_unit_test(conditions_keep_the_upload),
         cmocka_unit_test(deleted_bucket_drops_uploads),
         cmocka_unit_test(large_lists_go_in_steps),
