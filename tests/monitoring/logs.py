@@ -103,15 +103,17 @@ def lines_are_awss_and_complete_at_a_stop(world):
     true(re.fullmatch(r"of/\d{4}(-\d\d){5}-[0-9A-F]{16}", key), key)
     lines = lines_of(s3)
     key = "a%20b/%C3%BC.txt"
-    # A line is written after its response, so a request on another connection can overtake it.
-    equal(sorted((line["operation"], line["key"][:20], line["status"], line["error"], line["size"]) for line in lines), sorted([
+    got, wanted = [(line["operation"], line["key"][:20], line["status"], line["error"], line["size"]) for line in lines], [
         ("REST.PUT.OBJECT", key, "200", "-", "5"), ("REST.GET.OBJECT", key, "206", "-", "5"), ("REST.GET.OBJECT", "absent", "404", "NoSuchKey", "-"),
         ("REST.GET.OBJECT", key, "200", "-", "5"), ("REST.GET.OBJECT", key, "200", "-", "5"), ("REST.COPY.OBJECT_GET", key, "200", "-", "5"),
         ("REST.COPY.OBJECT", "back", "200", "-", "5"), ("REST.POST.UPLOADS", "parts", "200", "-", "-"), ("REST.PUT.PART", "parts", "200", "-", "4"),
         ("REST.POST.UPLOAD", "parts", "200", "-", "4"), ("REST.POST.MULTI_OBJECT_DELETE", "-", "200", "-", "-"),
         ("BATCH.DELETE.OBJECT", "back", "204", "-", "-"), ("BATCH.DELETE.OBJECT", "parts", "204", "-", "-"),
         ("BATCH.DELETE.OBJECT", "k" * 20, "400", "KeyTooLongError", "-"), ("REST.GET.REQUEST_PAYMENT", "-", "200", "-", "-"),
-        ("REST.GET.BUCKET", "-", "200", "-", "-")]), "the lines")
+        ("REST.GET.BUCKET", "-", "200", "-", "-")]
+    # A line is written after its response, so a request on another connection can overtake it.
+    equal(sorted(got), sorted(wanted), "the lines")
+    equal([row for row in got if row not in wanted[:5]], wanted[5:], "the order of the last connection's lines")
     [first], [ranged], [presigned], [anonymous] = ([line for line in lines if line[name] == value] for name, value in (
         ("operation", "REST.PUT.OBJECT"), ("status", "206"), ("auth", "QueryString"), ("host", "anybody")))
     true(first["time"] in [time.strftime("[%d/%b/%Y:%H:%M:%S +0000]", time.gmtime(second)) for second in put_seconds], first["time"])
