@@ -66,6 +66,12 @@ class Roles:
         port = free_ports(1)[0]
         self.start("storage-node", "--data", os.path.join(self.world.base, name), "--name", name, "--listen", f"127.0.0.1:{port}",
                    "--join", self.listen, "--token-file", self.token("storage-node"), *dirs)
+        # The leader assigns the disks one by one. A gateway that starts in between answers 503 until it gets the next map.
+        until(f"{name} has its disks", lambda: self.online_paths(name) == set(dirs))
+
+    def online_paths(self, node):
+        disks = json.loads(self.cairn("disk", "list", "--json"))["disks"]
+        return {disk["path"] for disk in disks if (disk["node"], disk["state"]) == (node, "online")}
 
     def gateway(self):
         self.start("gateway", "--data", os.path.join(self.world.base, "gateway"), "--join", self.listen, "--token-file",
