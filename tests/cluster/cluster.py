@@ -447,7 +447,8 @@ def drained(cluster):
           (domains["groups"] if lopsided else 0, lopsided, 1), f"failure domains without {node}")
     states = {n["name"]: n["state"] for n in cluster.ask("node", "list")["nodes"]}
     equal(states[node], "in", "state after a dry run")
-    cluster.output("node", "drain", node)
+    said = cluster.output("node", "drain", node)
+    equal("will not tolerate the loss of one zone" in said, lopsided, f"the drain's own warning in {said!r}")
     fill(cluster, "b")
     cluster.await_nothing_on({node}, "a")
     cluster.await_nothing_on({node}, "b")

@@ -329,6 +329,7 @@ void format_forecast(const json_t *json)
     if (!json_is_object(domains)) {
         return;
     }
+    const char *would = json_is_false(json_object_get(json, "dry_run")) ? "will" : "would";
     bool same = true;
     long long groups = format_number(domains, "groups");
     for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++) {
@@ -341,13 +342,13 @@ void format_forecast(const json_t *json)
         long long worse = format_number(level, "groups_worse");
         long long better = format_number(level, "groups_better");
         if (exposed != exposed_now) {
-            (void)printf("Of %lld placement groups, %lld would not tolerate the loss of one %s (currently %lld).\n", groups, exposed,
+            (void)printf("Of %lld placement groups, %lld %s not tolerate the loss of one %s (currently %lld).\n", groups, exposed, would,
                          levels[i], exposed_now);
         }
         if (worse > 0 || better > 0) {
-            (void)printf("Of %lld placement groups, %lld would have more shards of an extent in one %s, and %lld fewer. The maximum would "
+            (void)printf("Of %lld placement groups, %lld %s have more shards of an extent in one %s, and %lld fewer. The maximum %s "
                          "be %lld (currently %lld).\n",
-                         groups, worse, levels[i], better, format_number(level, "most_after"), format_number(level, "most_before"));
+                         groups, worse, would, levels[i], better, would, format_number(level, "most_after"), format_number(level, "most_before"));
         }
         same = same && exposed == exposed_now && worse == 0 && better == 0;
     }

@@ -22,7 +22,7 @@ void format_key(const char *text, size_t len); /* prints it; control bytes, whic
 long long format_degraded_stripes(const json_t *status);
 void format_status(const json_t *json); /* for --verbose */
 void format_master_key(const json_t *json);
-/* What a change would do: `eta_seconds` and `failure_domains` of a --dry-run; nothing where there are none. */
+/* What a change would do: `eta_seconds` and `failure_domains` of a --dry-run or a drain; nothing where there are none. */
 void format_forecast(const json_t *json);
 /* Its "erasure" and "medium", as in "4+2" or "4+2 on nvme"; returns text. */
 const char *format_scheme(const json_t *json, char text[FORMAT_AMOUNT_BYTES]);

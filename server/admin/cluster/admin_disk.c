@@ -346,7 +346,7 @@ static unsigned state_change(const struct admin_query *query, const struct meta_
         json_number_set(*ret_json, "shards_on_it", held.shards);
         json_number_set(*ret_json, "shards_to_move", moves ? held.shards : 0);
         json_number_set(*ret_json, "bytes_to_move", moves ? held.bytes : 0);
-        if (dry_run) {
+        if (dry_run || moves) {
             bool leaves = moves || state == META_DISK_REMOVED;
             move_forecast_add(server, map, &disk->id, leaves ? 1 : 0, moves ? held.bytes : 0, *ret_json);
         }

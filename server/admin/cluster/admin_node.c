@@ -198,7 +198,7 @@ static unsigned change(const struct admin_query *query, const struct meta_cluste
                           "shards_on_it", (json_int_t)held.shards, "shards_to_move", (json_int_t)(moves ? held.shards : 0),
                           "bytes_to_move", (json_int_t)(moves ? held.bytes : 0));
     (void)json_object_set_new(*ret_json, "name", json_stringn((const char *)node->name.data, node->name.len));
-    if (dry_run) {
+    if (dry_run || moves) {
         move_forecast_add(server, map, disks, leaves ? held.disk_count : 0, moves ? held.bytes : 0, *ret_json);
     }
     return 200;

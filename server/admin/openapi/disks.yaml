@@ -139,9 +139,9 @@ types:
     shards_to_move, bytes_to_move: integer -- As currently recorded for a drain.
     (include): Forecast
   Forecast:
-    eta_seconds?: integer | null -- Only in a dry run. It is based on the rate of recent moves, and is null if nothing has moved since the
-      leader started.
-    failure_domains?: DomainForecast | null -- Only in a dry run. Null if no disk is added or leaves, or no plan is possible.
+    eta_seconds?: integer | null -- Only for a dry run or a drain. It is based on the rate of recent moves, and is null if nothing has
+      moved since the leader started.
+    failure_domains?: DomainForecast | null -- Only for a dry run or a drain. Null if no disk is added or leaves, or no plan is possible.
   DomainKind: enum(zone, rack, node)
   DomainForecast:
     groups: integer -- The number of writable placement groups.
