@@ -104,9 +104,21 @@ static enum errc completeness_check(const struct restore_session *session, struc
     return ERRC_OK;
 }
 
+/* Its successor has the same name, so only the id of its storage node can tell. */
+static bool machine_was_replaced(const struct restore *restore)
+{
+    const struct reached_process *storage =
+        cluster_reach_add(&restore->session->cluster, ROLE_STORAGE_NODE, slice_str(member_text(restore->machine, "storage")));
+    const struct meta_node *node = storage->client != NULL ? meta_cluster_node(&restore->session->map, storage->id) : NULL;
+    return node != NULL && node->state == META_NODE_REMOVED_FOR_EVER;
+}
+
 /* It would stop as soon as it learns of its removal, and take the only voter with it. */
 static enum errc machine_check_member(const struct restore *restore, struct error *e)
 {
+    if (restore->machine == NULL) {
+        return ERRC_OK;
+    }
     const char *name = member_text(restore->machine, "name");
     bool was_removed = false, is_listed = false;
     FOR_EACH_OF (node, restore->session->map.nodes, restore->session->map.node_count) {
@@ -115,8 +127,8 @@ static enum errc machine_check_member(const struct restore *restore, struct erro
             was_removed |= !is_member(node, ROLE_STORAGE_NODE);
         }
     }
-    if (restore->machine != NULL && was_removed && !is_listed) {
-        return error_set(e, ERRC_CONFLICT, "%s was removed from the cluster: run this on another machine", name);
+    if ((was_removed && !is_listed) || machine_was_replaced(restore)) {
+        return error_set(e, ERRC_CONFLICT, "%s was removed from the cluster, or replaced: run this on another machine", name);
     }
     return ERRC_OK;
 }

@@ -153,6 +153,29 @@ def missing_data_disks_need_a_decision(world):
     equal(cluster.s3().get("probe", "small").body, b"in the metadata")
 
 
+def a_replaced_machine_cannot_restore(world):
+    cluster = MachineCluster(world, "c", 0)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    ok(cluster.s3().put("probe", "small", b"in the metadata"))
+    replaced = cluster.nodes[0].kill()
+    for disk in replaced.disks:
+        shutil.copytree(disk, disk.with_suffix(".former"))
+    cluster.replace(replaced)
+    cluster.settle()
+    cluster.await_backup()
+    cluster.lose_voters()
+    for disk in replaced.disks:
+        shutil.rmtree(disk)
+        disk.with_suffix(".former").rename(disk)
+    cluster.start_without_leader(cluster.nodes)
+    says(cluster.recovery("restore", "--partial", status=1), "or replaced: run this on another machine")
+    replaced.kill()
+    cluster.nodes.reverse()
+    cluster.recovery("restore", "--partial", "--recovery-file", cluster.recovery_file)
+    until("the object is served", lambda: cluster.nodes[0].page("/readyz")[0] == 200)
+    equal(cluster.s3().get("probe", "small").body, b"in the metadata")
+
+
 def a_machine_returns_with_a_former_voter(world):
     cluster = MachineCluster(world, "c", 0)
     model = used(cluster)
@@ -191,5 +214,5 @@ def a_mistaken_rebuild_does_not_roll_the_others_back(world):
 if __name__ == "__main__":
     run_cases("disk_restore", [the_disks_restore_everything, a_second_restore_continues_the_first, bad_input_changes_nothing,
                                a_former_voter_is_refused, a_damaged_log_ends_the_restore, machines_restore_with_their_key_shares,
-                               missing_data_disks_need_a_decision, a_machine_returns_with_a_former_voter,
-                               a_mistaken_rebuild_does_not_roll_the_others_back])
+                               missing_data_disks_need_a_decision, a_replaced_machine_cannot_restore,
+                               a_machine_returns_with_a_former_voter, a_mistaken_rebuild_does_not_roll_the_others_back])
