@@ -200,13 +200,21 @@ def copies_keep_them(world):
 
 
 def a_promotion_must_be_forced(world):
-    target, standby = paused(world)[1], Partner(world, "standby")
+    source, target, standby = Minio(world), Target(world), Partner(world, "standby")
+    versioned(source.boto)
+    source.boto.put_object(**KEY, Body=b"not copied")
+    rules = {"Rules": [{"ID": "logs", "Status": "Enabled", "Filter": {"Prefix": "logs/"}, "Expiration": {"Days": 30}}]}
+    source.boto.put_bucket_lifecycle_configuration(**BUCKET, LifecycleConfiguration=rules)
+    target.connect(source)
+    target.ask("migrate", "start", "old", "--paused")
+    target.boto.put_bucket_lifecycle_configuration(**BUCKET, LifecycleConfiguration=rules)  # as a refused finish leaves them
     sites.join(target, standby)
     sites.reached(target)
     equal(states(standby), ["incomplete"], "the migration at the standby")
     sites.refused(standby, ["bucket was still migrating", "--force"], "site", "promote")
     standby.ask("site", "promote", "--force")
     equal(states(standby), ["abandoned"], "the migration afterwards")
+    equal(standby.boto.get_bucket_lifecycle_configuration(**BUCKET)["Rules"][0]["Status"], "Disabled", "the source's rule")
     true(standby.ask("fsck")["clean"], "fsck")
 
 

@@ -1,7 +1,5 @@
 /* The routes that act on a migration that has started: pause, resume, verify, reclaim, finish and abandon. */
-#include "common/base/revision.h"
 #include "features/identity/store/users_change.h"
-#include "features/migration/buckets/held_rules.h"
 #include "features/migration/copy/expected_keys.h"
 #include "features/migration/copy/migration_job.h"
 #include "features/migration/copy/migration_proof.h"
@@ -119,37 +117,13 @@ unsigned admin_migration_reclaim(const struct admin_query *query, json_t **ret_j
 
 /* ---- finish and abandon ---- */
 
-/* A finish that was refused or interrupted at its last step has left the rules enabled, so abandoning must disable them. */
-static enum errc rules_settle(const struct migration_view *view, struct error *e)
-{
-    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = view->bucket.id, .from = META_DOC_BIT(META_DOC_LIFECYCLE) };
-    META_CALL(call);
-    enum errc rc = meta_call_query(&view->server->context, &call, &query, e);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    const struct slice stored = job_document_found(&call.op.documents, META_DOC_LIFECYCLE);
-    const struct revision revision = revision_of(stored);
-    struct enc settled = ENC_INIT;
-    const struct slice held = view->notes.held_rules;
-    if (view->notes.is_abandoned ? held_rules_disable_again(stored, held, &settled) : held_rules_enable(stored, held, &settled)) {
-        const struct meta_command command = { .type = META_CMD_DOCUMENT_PUT,
-                                              .document_put = { view->bucket.id,
-                                                                { META_DOC_LIFECYCLE, SLICE_EMPTY, enc_slice(&settled) },
-                                                                .if_revision = slice_str(revision.text) } };
-        rc = meta_call_require(&view->server->context, &command, "the lifecycle configuration", e);
-    }
-    enc_free(&settled);
-    return rc;
-}
-
 /* Only the last step ends the migration. No lifecycle rule acts before it, and the others can be repeated. */
 static unsigned migration_end(struct migration_view *view, enum meta_migration_step step, bool abandons, struct error *e)
 {
     view->notes.is_abandoned = abandons;
     unsigned status = migration_jobs_cancel(view, e);
     if (status == 200) {
-        status = http_status_of(rules_settle(view, e));
+        status = http_status_of(migration_view_rules_settle(view, e));
     }
     return status == 200 ? migration_view_step(view, step, e) : status;
 }

@@ -1,10 +1,13 @@
 #include "server/admin/migration/migration_view.h"
 
+#include "common/base/revision.h"
 #include "common/messages/metadata_targets.h"
 #include "features/identity/store/users_change.h"
+#include "features/migration/buckets/held_rules.h"
 #include "features/migration/copy/migration_job.h"
 #include "features/migration/copy/migration_proof.h"
 #include "features/remote/pool/local_source.h"
+#include "features/service/job_call.h"
 #include "features/service/json_set.h"
 #include "features/service/json_setting.h"
 #include "gateway/s3/s3_name.h"
@@ -358,6 +361,30 @@ unsigned migrations_verifications_forget(struct server *server, struct slice rem
     return walk_run(&(struct walk){ server, remote, .visit = verification_forget }, e);
 }
 
+/* A finish that was refused or interrupted at its last step has left the rules enabled, so abandoning must disable them. */
+enum errc migration_view_rules_settle(const struct migration_view *view, struct error *e)
+{
+    const struct meta_query query = { .type = META_QRY_DOCUMENTS, .bucket_id = view->bucket.id, .from = META_DOC_BIT(META_DOC_LIFECYCLE) };
+    META_CALL(call);
+    enum errc rc = meta_call_query(&view->server->context, &call, &query, e);
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    const struct slice stored = job_document_found(&call.op.documents, META_DOC_LIFECYCLE);
+    const struct revision revision = revision_of(stored);
+    struct enc settled = ENC_INIT;
+    const struct slice held = view->notes.held_rules;
+    if (view->notes.is_abandoned ? held_rules_disable_again(stored, held, &settled) : held_rules_enable(stored, held, &settled)) {
+        const struct meta_command command = { .type = META_CMD_DOCUMENT_PUT,
+                                              .document_put = { view->bucket.id,
+                                                                { META_DOC_LIFECYCLE, SLICE_EMPTY, enc_slice(&settled) },
+                                                                .if_revision = slice_str(revision.text) } };
+        rc = meta_call_require(&view->server->context, &command, "the lifecycle configuration", e);
+    }
+    enc_free(&settled);
+    return rc;
+}
+
 /* ---- the promotion of a standby site ---- */
 
 static bool is_mirrored(const struct walk *walk, const struct migration_view *view)
@@ -388,6 +415,9 @@ static unsigned unmirrored_abandon(struct walk *walk, struct migration_view *vie
         return 200;
     }
     view->notes.is_abandoned = true;
+    if (migration_view_rules_settle(view, e) != ERRC_OK) {
+        return http_status_of(e->code);
+    }
     migration_notes_encode(&notes, &view->notes);
     struct meta_migration ended = view->record;
     ended.detail = enc_slice(&notes);

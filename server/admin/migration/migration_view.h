@@ -29,6 +29,8 @@ void migration_view_end(struct migration_view *view);
 unsigned migration_view_answer(struct server *server, struct slice bucket, json_t **ret_json, struct error *e);
 /* Each step also stores view->notes. */
 unsigned migration_view_step(const struct migration_view *view, enum meta_migration_step step, struct error *e);
+/* Enables the lifecycle rules that came from the source, or disables them if the notes say that the migration is abandoned. */
+MUST_CHECK enum errc migration_view_rules_settle(const struct migration_view *view, struct error *e);
 /* Whether the next comparison must read the contents, so that it cannot hide what an earlier one has found. */
 bool migration_view_doubts_contents(const struct migration_view *view);
 
