@@ -240,6 +240,11 @@ def status_tells_of_drives_and_writes(world):
     hang.touch()
     equal(sorted(name for name in notices(up) if name.startswith("minio")), ["minio_drives_missing", "minio_import_skipped"], "notices")
     hang.unlink()
+    until("the drives answer", lambda: "minio_import_finished" in notices(up))
+    for drive in minio.drives[:2]:
+        (drive / ".minio.sys").rename(drive / ".hidden")
+    true("minio_import_finished" not in notices(up), "the status advises deleting files that it cannot check")
+    has(notices(up)["minio_drives_missing"]["text"], "unknown whether MinIO has run", "the notice without half of the drives")
 
 
 def locked_drives_do_not_hide_minios_later_writes(world):

@@ -222,6 +222,13 @@ static void end_advise(const struct import_status *status)
                "through MinIO before you delete them.");
         return;
     }
+    if (2 * status->state.missing_count >= status->state.drive_count) { /* MinIO cannot run on fewer than half */
+        advise(status->notices, "minio_drives_missing", "cairn disk list",
+               "The import has finished, but MinIO's files cannot be read on %u of its %u drives, so it is unknown whether MinIO has run "
+               "since. Mount the drives. If you are deleting those files, this notice ends at the next start without them.",
+               status->state.missing_count, status->state.drive_count);
+        return;
+    }
     const bool wrote_meanwhile = disk_freeing_wrote_since(status->last_write_ns, 0, status->began_ms);
     advise(status->notices, "minio_import_finished", "cairn space",
            "The import from MinIO's drives has finished.%s If you left out a bucket or finished one with --force, MinIO's files are the "
