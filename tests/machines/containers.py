@@ -1,6 +1,7 @@
 """Machines of the rig that boot systemd as PID 1, under systemd-nspawn.
 
 Each has a fresh /etc and /var, and a layer over this machine's /usr with the files of Cairn's package. Its /etc/fstab is empty.
+Instead, a test may bring whole systems in which it has installed the package.
 """
 import contextlib
 import os
@@ -56,13 +57,15 @@ def _remove_cgroup(cgroup):
 
 
 class Container:
-    def __init__(self, machine, cgroup):
-        self.machine, self.cgroup, self.root = machine, cgroup / machine.name, machine.folder / "root"
+    def __init__(self, machine, cgroup, system=None):
+        self.machine, self.cgroup, self.root = machine, cgroup / machine.name, system or machine.folder / "root"
         self.console = machine.logs / f"{machine}-console.log"
         self.nspawn = self.init_pid = None
         self.devices = []  # block devices that it may mount
-        self._make_system()
-        self._install_cairn()
+        if system is None:
+            self._make_system()
+            self._install_cairn()
+        self._configure()
 
     def __repr__(self):
         return self.machine.name
@@ -72,7 +75,7 @@ class Container:
         return self.root / name.lstrip("/")
 
     def _make_system(self):
-        for folder in ("usr", "etc/systemd/system", "var/log/journal", "../upper", "../work"):
+        for folder in ("usr", "etc/systemd/system", "../upper", "../work"):
             self.path(folder).mkdir(parents=True)
         layers = f"lowerdir=/usr,upperdir={self.machine.folder}/upper,workdir={self.machine.folder}/work"
         _run_privileged("no layer can be put over /usr", "mount", "-t", "overlay", "-o", layers, "layer", self.path("usr"))
@@ -80,8 +83,11 @@ class Container:
             if link.is_symlink() and os.readlink(link).startswith("usr/"):
                 self.path(link.name).symlink_to(os.readlink(link))
         shutil.copytree("/etc/alternatives", self.path("etc/alternatives"), symlinks=True)  # awk is one of them
-        for name in ("hosts", "os-release"):
-            shutil.copy(f"/etc/{name}", self.path("etc"))
+        shutil.copy("/etc/os-release", self.path("etc"))
+
+    def _configure(self):
+        self.path("var/log/journal").mkdir(parents=True, exist_ok=True)
+        shutil.copy("/etc/hosts", self.path("etc"))
         # Without an id, systemd would take this for a first boot, and enable every service that /usr has.
         for name, text in (("machine-id", f"{uuid.uuid4().hex}\n"), ("hostname", f"{self}\n"), ("fstab", "")):
             self.path(f"etc/{name}").write_text(text)
@@ -150,11 +156,12 @@ class Container:
 
 
 @contextlib.contextmanager
-def containers_on(rig):
-    """Yields a container for each machine, powered off."""
+def containers_on(rig, systems=None):
+    """Yields a container for each machine, powered off. `systems` are their root folders."""
     process.need("systemd-nspawn")
     with _own_cgroup() as cgroup, contextlib.ExitStack() as removals:
-        containers = [Container(machine, cgroup) for machine in rig.machines]
+        systems = systems or [None] * len(rig.machines)
+        containers = [Container(machine, cgroup, system) for machine, system in zip(rig.machines, systems, strict=False)]
         containers[0].probe()
         for container in containers:
             removals.callback(container.remove)

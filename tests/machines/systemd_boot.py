@@ -50,10 +50,11 @@ def change_addresses(containers, verb):
 
 
 def set_up(container, listed, mount_point_owner):
-    """The steps of docs/guides/install.md."""
+    """The steps of docs/guides/install.md. With nobody listed, it is a single server."""
+    form = f"cluster = {','.join(listed)}" if listed else "s3-listen = 0.0.0.0:9000\nadmin-listen = 0.0.0.0:9001"
     container.run(f"mkdir -p {' '.join(DIRECTORIES)}; chown {mount_point_owner}: {' '.join(DIRECTORIES)}")
     mount_disks(container)
-    container.path("/etc/cairn/cairn.ini").write_text(f"[server]\ncluster = {','.join(listed)}\ndir = /srv/cairn/d{{1...2}}\n")
+    container.path("/etc/cairn/cairn.ini").write_text(f"[server]\n{form}\ndir = /srv/cairn/d{{1...2}}\n")
     container.run(f"""install -o cairn -g cairn -m 700 -d {' '.join(DIRECTORIES)}
         install -m 600 /dev/null /etc/cairn/root-keys
         printf '%s\\n' CAIRN_ROOT_ACCESS_KEY={ACCESS_KEY} CAIRN_ROOT_SECRET_KEY={SECRET_KEY} >/etc/cairn/root-keys

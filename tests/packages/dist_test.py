@@ -20,8 +20,10 @@ from unittest import mock
 
 from tests.harness import conda, past_program
 from tests.harness.counter import Counter, NeedsPrivilege, choose, equal, true
+from tests.harness.paths import binary
 from tests.harness.tls_server import TlsServer
 from tests.packages.dist_world import BUILD_SECONDS, ROOT, Dist, ServerOf, check_it_stores, check_objects, run, write_objects
+from tests.packages.publishing import the_release_page_publishes
 from tools.dev.dist import packages, sources
 from tools.dev.dist.libraries import Component
 from tools.dev.dist.program import Program
@@ -88,17 +90,29 @@ def runs_on_the_glibc_of_rhel_9(dist):
     check_it_stores([*loader, dist.program])
 
 
-def architectures_read_each_others_data(dist):
+def check_exchange(programs):
     """Two of the six disks are gone by then, so the reader also decodes the writer's parity."""
-    programs = [[*runner, dist.unpacked(architecture) / "bin/cairn"] for architecture, runner in RUNNERS.items()]
     for writer, reader in (programs, reversed(programs)):
         with ServerOf(writer) as server:
             write_objects(server, "shared")
+            equal(server.restart(), 0, "exit status")
+            write_objects(server, "later")
             equal(server.stop(), 0, "exit status")
             for disk in server.disks[-2:]:
                 shutil.rmtree(disk)
+            true(list(Path(server.base).rglob("*.sst")), "RocksDB has written no table")
             server.program = reader
             check_objects(server.start(), "shared")
+            check_objects(server, "later")
+
+
+def architectures_read_each_others_data(dist):
+    check_exchange([[*runner, dist.unpacked(architecture) / "bin/cairn"] for architecture, runner in RUNNERS.items()])
+
+
+def source_build_and_package_read_each_others_data(dist):
+    """The source build has Debian 12's RocksDB 7.8, and the package has 9."""
+    check_exchange([[binary()], [dist.program]])
 
 
 def check_package_serves(system):
@@ -165,26 +179,29 @@ def upgrade_from_the_last_release(dist):
     check_upgrade(dist, last_released_deb())
 
 
-def run_on_machines(dist, case, first_deb, machine_count):
+def run_on_machines(dist, case, first_deb, releases):
     new_deb = dist.file("*_amd64.deb")
     with contextlib.ExitStack() as stack:
-        systems = [stack.enter_context(dist.debian("bookworm")) for _ in range(machine_count)]
+        systems = [stack.enter_context(dist.debian(release)) for release in releases]
         for system in systems:
+            system.sh("apt-get install -y --no-install-recommends systemd dbus")
             system.install(first_deb)
             system.install(new_deb, "--no-install-recommends --download-only")  # the test machines cannot reach Debian's archive
-        print(run_suite("tests/packages/installed_machines.py", case, new_deb, *(system.root for system in systems)))
+            shutil.copy(first_deb, system.root / "old.deb")
+            shutil.copy(new_deb, system.root / "new.deb")
+        print(run_suite("tests/packages/installed_machines.py", case, *(system.root for system in systems)))
 
 
 def three_machines_form_a_cluster(dist):
-    run_on_machines(dist, "three_machines_form_a_cluster", dist.file("*_amd64.deb"), 3)
+    run_on_machines(dist, "three_machines_form_a_cluster", dist.file("*_amd64.deb"), ["bookworm", "trixie", "trixie"])
 
 
 def a_cluster_upgrades_under_load(dist):
-    run_on_machines(dist, "a_cluster_upgrades_under_load", last_released_deb(), 3)
+    run_on_machines(dist, "a_cluster_upgrades_under_load", last_released_deb(), ["bookworm"] * 3)
 
 
 def a_server_upgrades_under_load(dist):
-    run_on_machines(dist, "a_server_upgrades_under_load", last_released_deb(), 1)
+    run_on_machines(dist, "a_server_upgrades_under_load", last_released_deb(), ["bookworm"])
 
 
 def cluster_rolls_back_before_the_level_rises(dist):
@@ -280,7 +297,8 @@ def program_reaches_brokers_and_a_directory(dist):
 
 
 CASES = (checksums_cover_every_file, needs_only_glibc_2_34, sbom_and_licences_name_what_is_linked_in, exceptions_pass_through_the_stand_ins,
-         runs_on_the_glibc_of_rhel_9, architectures_read_each_others_data, deb_on_debian_12, deb_on_debian_13,
+         runs_on_the_glibc_of_rhel_9, architectures_read_each_others_data, source_build_and_package_read_each_others_data,
+         deb_on_debian_12, deb_on_debian_13, the_release_page_publishes,
          upgrade_keeps_an_edited_configuration, upgrade_from_the_last_release, cluster_rolls_back_before_the_level_rises,
          three_machines_form_a_cluster, a_cluster_upgrades_under_load, a_server_upgrades_under_load,
          a_rebuild_upgrades, rpm_installs_and_goes, finds_the_certificates_of_each_distribution,
