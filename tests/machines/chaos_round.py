@@ -3,6 +3,7 @@ import contextlib
 import math
 import time
 
+from tests.harness.waiting import until
 from tests.machines import agreement, placement, survival
 from tests.machines.client import BUCKET, COPIED, NO_ANSWER, ONE_CALL, SHAPES, Client
 from tests.machines.faults import FAULTS
@@ -23,8 +24,17 @@ class ChaosRound:
         self.uploads, self.voters = [], cluster.voters()
         self.exempt_since = math.inf if cluster.layout.can_survive_a_machine else -math.inf
 
+    def await_end_of_exemption(self):
+        """A gateway learns only at its next heartbeat that the other of two machines is back, and may write to one until then."""
+        cluster = self.cluster
+        if len(cluster.machines) == 2 and cluster.layout.can_survive_a_machine:
+            until("each gateway writes to both machines",
+                  lambda: not placement.unsafe(placement.locate(cluster, survival.store(cluster.machines, [COPIED])), "machine"),
+                  pause_seconds=0.5)
+
     def run(self):
         with placement.repair_paused(self.cluster):
+            self.await_end_of_exemption()
             references = survival.store(self.cluster.machines, [COPIED, ONE_CALL])
             results = references + self.load_with_faults(references)
             writes = [result for result in results if result.method == "PUT" and result.ok]
