@@ -1,8 +1,9 @@
-"""Removes files from the page cache, and finds out what it holds of them."""
+"""Removes files from the page cache or keeps them there, and finds out what it holds of them."""
+import contextlib
 import ctypes
 import mmap
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from tests.harness.counter import Skip
@@ -32,3 +33,23 @@ def is_cached(path: Path, offset: int) -> bool:
         if ctypes.CDLL(None).mincore(ctypes.c_void_p(address), ctypes.c_size_t(1), ctypes.byref(flags)) != 0:
             raise OSError(f"mincore failed for {path}")
     return bool(flags.value & 1)
+
+
+@contextlib.contextmanager
+def pinned(path: Path) -> Iterator[None]:
+    """What the cache holds of this file or block device stays there, even on a host that reclaims memory that looks idle."""
+    libc = ctypes.CDLL(None)
+    libc.mmap.restype = ctypes.c_void_p
+    with path.open("rb", buffering=0) as file:
+        size = ctypes.c_size_t(file.seek(0, os.SEEK_END))
+        address = libc.mmap(None, size, mmap.PROT_READ, mmap.MAP_SHARED, file.fileno(), ctypes.c_long(0))
+        try:
+            flags = (ctypes.c_ubyte * -(-size.value // mmap.PAGESIZE))()
+            if libc.mincore(ctypes.c_void_p(address), size, flags) != 0:
+                raise OSError(f"mincore failed for {path}")
+            for page in (number for number, flag in enumerate(flags) if flag & 1):
+                if libc.mlock(ctypes.c_void_p(address + page * mmap.PAGESIZE), ctypes.c_size_t(1)) != 0:
+                    raise OSError(f"mlock failed for {path}")
+            yield
+        finally:
+            libc.munmap(ctypes.c_void_p(address), size)

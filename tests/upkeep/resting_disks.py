@@ -15,6 +15,7 @@ from pathlib import Path
 
 from tests.harness.cluster_store import Machines
 from tests.harness.counter import NeedsPrivilege
+from tests.harness.page_cache import pinned
 from tests.harness.preload import leaping_time, sleeping_disks
 from tests.harness.real_disks import RealDisk, offered
 from tests.harness.server import Server
@@ -24,6 +25,7 @@ from tests.harness.waiting import until
 IDLE_SECONDS = int(os.environ.get("CAIRN_IDLE_SECONDS", "35"))
 QUIET_SECONDS = 15  # The packer and the collectors come every ten.
 PLANNER_SECONDS = 70  # between two rounds of the job planner, with a margin
+POLLED_FILES = ("disk", "identity")  # They are read every second or two, and so stay in memory, like the folders.
 HOUR, DAY = 3600, 86400
 BODIES = {f"object-{size}": os.urandom(size) for size in (100, 30_000, 200_000, 3 << 20)}
 
@@ -82,8 +84,7 @@ def monitor(store):
 
 
 def evict(folder):
-    """The identity files are read every second or two, and so stay in memory."""
-    for path in (path for path in Path(folder).rglob("*") if path.name not in ("disk", "identity")):
+    for path in (path for path in Path(folder).rglob("*") if path.name not in POLLED_FILES):
         with contextlib.suppress(FileNotFoundError):  # A voter's files come and go.
             file = os.open(path, os.O_RDONLY | os.O_NOATIME)
             os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
@@ -107,19 +108,35 @@ def settle(store, paths):
         evict(path)
 
 
+@contextlib.contextmanager
+def enough_memory(paths):
+    """The manual allows reads on a host that is short of memory. A folder's blocks are in the cache of its device."""
+    devices = [Path("/dev", device_of(path).name) for path in paths]
+    files = [file for path in paths for name in POLLED_FILES for file in Path(path).rglob(name)]
+    with contextlib.ExitStack() as pins:
+        for path in devices + files:
+            pins.enter_context(pinned(path))
+        time.sleep(3)  # until Cairn has read again whatever had left the cache
+        for path in devices + files:
+            pins.enter_context(pinned(path))
+        yield
+
+
 def check_rest(store, paths, pauses):
     """Any program's `sync` flushes every file system, and a flush also counts as a write. An unused disk shows how often that happened."""
     unused = loop_disks(store.world, 1)
     sectors(unused)
-    sectors_before = sectors(paths)
-    foreign_before, requests_before = counts(unused, flushes=15), requests(paths)
-    for pause in pauses:
-        pause()
-        monitor(store)
-    sent = growth(requests_before, requests(paths))
-    foreign = sum(growth(foreign_before, counts(unused, flushes=15)).values())
+    with enough_memory(paths):
+        sectors_before = sectors(paths)
+        foreign_before, requests_before = counts(unused, flushes=15), requests(paths)
+        for pause in pauses:
+            pause()
+            monitor(store)
+        sent = growth(requests_before, requests(paths))
+        foreign = sum(growth(foreign_before, counts(unused, flushes=15)).values())
+        moved = growth(sectors_before, sectors(paths))
     equal({name: count for name, count in sent.items() if count > foreign or not name.startswith(("writes", "flushes"))}, {}, "requests")
-    equal(growth(sectors_before, sectors(paths)), {}, "sectors, with those that were left for the kernel to write")
+    equal(moved, {}, "sectors, with those that were left for the kernel to write")
     print(f"{len(paths)} idle disks got {sum(sent.values())} requests, and the unused one {foreign} flushes")
 
 
