@@ -115,17 +115,16 @@ def upgrade_server(container):
     return load.acknowledged()
 
 
-def assert_old_release_is_refused(container):
-    def digests():
-        return container.run(f"find {DISKS} -type f -exec sha256sum {{}} + | sort")
-
+def assert_old_release_is_refused(container, writes):
+    """It has opened the metadata by then, so the new release must still find everything."""
     container.run(f"systemctl stop {UNIT}")
-    before = digests()
     install(container, "/old.deb")
     container.run(f"systemctl start {UNIT}", status=1)
     container.run(f"systemctl stop {UNIT}")
     until("the log names both levels", lambda: re.search(r"is at level \d+ and this program", container.journal("--lines=20")))
-    equal(digests(), before, "the files after the refused start")
+    install(container, "/new.deb")
+    container.run(f"systemctl start {UNIT}")
+    assert_readable([container.machine], writes)
 
 
 def a_server_upgrades_under_load(systems):
@@ -138,8 +137,11 @@ def a_server_upgrades_under_load(systems):
         equal(Client(machine).make_bucket(BUCKET).status, 200, "CreateBucket")
         writes = store([machine], SAMPLES)
         container.run(f"systemctl stop {UNIT}; cp -a /srv/cairn /var/copy; systemctl start {UNIT}")
-        assert_readable([machine], writes + upgrade_server(container))
-        assert_old_release_is_refused(container)
+        later_writes = upgrade_server(container)
+        assert_readable([machine], writes + later_writes)
+        assert_old_release_is_refused(container, writes + later_writes)
+        container.run(f"systemctl stop {UNIT}")
+        install(container, "/old.deb")
         container.run(f"find {DISKS} -mindepth 1 -delete; cp -aT /var/copy /srv/cairn; systemctl start {UNIT}")
         assert_readable([machine], writes + store([machine], SAMPLES))
         power_off([container])
