@@ -183,6 +183,8 @@ struct care_state {                    /* care executor */
     struct timer scrub_timer;
     uint64_t scrub_bytes_per_second;   /* 0: off */
     bool scrub_running;
+    bool misses_files;             /* the start has missed a segment with shards, and they have not all been searched for */
+    struct shard_name search_next; /* where that search continues */
     struct index_scrub scrub;
     struct index_pace pace;
     uint64_t scrub_began_ms; /* the pass under way, by the scrub's clock. If it was restarted, pace.since_wall_ms is earlier */

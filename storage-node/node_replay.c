@@ -215,6 +215,7 @@ static void index_load_segment(struct node_disk *disk, struct slice key, const s
     struct segment *segment = segments_find(disk->segments, number);
     if (segment == NULL) {
         disk->kv->vt->batch_delete(disk->log.batch, key); /* its file is gone */
+        disk->care.misses_files |= stats->live_count > 0; /* or the index is older than their frees, and the search finds nothing */
         return;
     }
     atomic_store(&segment->live_bytes, stats->live_bytes);

@@ -57,6 +57,8 @@ def segments_that_were_damaged_during_a_stop_are_repaired(world):
     with headless.open("r+b") as file:
         file.write(bytes(4096))
     server.up()
+    until("the missing file's shards are rebuilt", lambda: server.ask("repair", "status")["rebuilt_extents"] >= segments.count(segments[0]))
+    server.run("scrub", "start")
     damaged = segments.count(segments[0]) + segments.count(segments[-1])
     until("the shards are rebuilt", lambda: server.ask("repair", "status")["rebuilt_extents"] >= damaged)
     until("the damaged file is deleted", lambda: not headless.exists())
@@ -115,11 +117,16 @@ def two_loops_share_a_gateways_traffic(world):
     put(cluster, [0])
     loops = [task for task in Path(f"/proc/{node.child.pid}/task").iterdir() if (task / "comm").read_text().startswith("rpc-in")]
     equal(len(loops), 2, "loops")
+
+    def write_calls():
+        """Not their bytes, because most of those go through shared memory."""
+        return [int(re.search(r"syscw: (\d+)", (task / "io").read_text())[1]) for task in loops]
+    before = write_calls()
     with ThreadPoolExecutor(16) as pool:
         list(pool.map(lambda _: ok(cluster.s3().get("probe", "0")).status, range(200)))
-    sent = [int(re.search(r"wchar: (\d+)", (task / "io").read_text())[1]) for task in loops]
-    print(f"the busier loop sent {max(sent) / sum(sent):.0%} of {sum(sent) // MIB} MiB")
-    true(min(sent) > 16 * MIB, f"bytes sent: {sent}")  # the share depends on the scheduler here; rpc_loops_test asserts it
+    sent = [after - count for after, count in zip(write_calls(), before, strict=True)]
+    print(f"the busier loop made {max(sent) / sum(sent):.0%} of {sum(sent)} writes")
+    true(min(sent) > 20, f"writes: {sent}")  # the share depends on the scheduler here; rpc_loops_test asserts it
 
 
 def loops_follow_the_usable_cores(world):
