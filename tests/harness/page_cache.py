@@ -44,6 +44,7 @@ def pinned(path: Path) -> Iterator[None]:
         size = ctypes.c_size_t(file.seek(0, os.SEEK_END))
         address = libc.mmap(None, size, mmap.PROT_READ, mmap.MAP_SHARED, file.fileno(), ctypes.c_long(0))
         try:
+            libc.madvise(ctypes.c_void_p(address), size, mmap.MADV_RANDOM)  # or locking a page could read ahead
             flags = (ctypes.c_ubyte * -(-size.value // mmap.PAGESIZE))()
             if libc.mincore(ctypes.c_void_p(address), size, flags) != 0:
                 raise OSError(f"mincore failed for {path}")
