@@ -50,6 +50,7 @@ def any_one_of_the_three_may_fail():
                 cluster.check_samples(survivors)
                 cluster.writes += store(survivors)
                 equal("durability_exempt" in cluster.status().notices, victim is not witness, "whether the status names the exemption")
+                cluster.await_leader_metric(f"cairn_witnesses_offline {int(victim is witness)}")
                 assert not any(may_stop(cluster, survivor) for survivor in survivors)
             await_repair(cluster)
         placement.assert_safe(placement.locate(cluster, cluster.writes))

@@ -60,6 +60,7 @@ def a_new_cluster_survives_a_zone():
             narrow = store(survivors[::2])
             equal(schemes_of(cluster, narrow), {"2+2"}, "the scheme while a zone is offline")
             assert "zone c is offline" in cluster.try_command("status").stdout
+            cluster.await_leader_metric("cairn_zones_offline 1")
             assert not may_stop(cluster, "b")
             until("the leader holds repair back", lambda: "a whole zone is offline" in log_of(cluster.leader()))
             assert not any(disk["given_up"] for disk in cluster.status()["disks_away"]), "the zone's disks were given up"

@@ -39,7 +39,8 @@ from tests.upkeep.scrub import flip
 
 NOT_STAGED = {"CairnMetadataDiskSlow", "CairnScrubLate", "CairnScrubOverdue", "CairnMediumRefusesWrites", "CairnHttpsCertificateEnds",
               "CairnKeyServiceFails", "CairnTierFails", "CairnTierDamaged", "CairnTierDeletionsStopped", "CairnLinksFail",
-              "CairnGatewayCutOff", "CairnMetadataBackupBehind", "CairnRemoteBackupOld"}  # see rules_test.yml
+              "CairnGatewayCutOff", "CairnMetadataBackupBehind", "CairnRemoteBackupOld", "CairnZoneOffline",
+              "CairnWitnessOffline"}  # see rules_test.yml
 OLDER_COMMIT = "3f989965"  # the last one without the metrics that came with the dashboards
 QUIET_S = 100              # longer than any shortened window, threshold and `for` together
 MARKUP = '<b>"x\\<script>'
