@@ -256,6 +256,25 @@ static void the_scrub_finds_missing_and_damaged_segments(void **state)
     assert_int_equal(read_shard(4), ERRC_OK);
 }
 
+static void a_missing_segment_is_reported_between_two_passes(void **state)
+{
+    (void)state;
+    char path[PATH_BYTES];
+    struct node_scrub_view view;
+    write_shards(1, 4);
+    assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
+    WAIT_UNTIL(node_client_status(&f.client).scrub_age_ms != UINT64_MAX);
+    node_fixture_stop(&f);
+    assert_int_equal(unlink(path_of(3, path)), 0);
+    f.options.scrub_period_ms = 86400000;
+    start();
+    assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
+    WAIT_UNTIL(atomic_load(&f.client.corrupt_count) > 0);
+    assert_int_equal(node_scrub_view(f.client.node, f.client.disk, &view), ERRC_OK);
+    assert_int_equal(view.damaged, 1);
+    assert_int_not_equal(view.next_wall_ms, 0);
+}
+
 static void row_mark(uint64_t number, struct index_segment *row)
 {
     (void)number;
@@ -305,6 +324,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(many_segments_cost_neither_opens_nor_visits, setup, teardown),
         cmocka_unit_test_setup_teardown(a_crash_or_an_older_release_leaves_few_to_open, setup, teardown),
         cmocka_unit_test_setup_teardown(the_scrub_finds_missing_and_damaged_segments, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_missing_segment_is_reported_between_two_passes, setup, teardown),
         cmocka_unit_test_setup_teardown(a_file_in_the_place_of_another_is_not_punched, setup, teardown),
         cmocka_unit_test_setup_teardown(data_segments_grow_larger_than_log_segments, setup, teardown),
     };
