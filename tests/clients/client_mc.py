@@ -11,7 +11,7 @@ from tests.harness.s3http import S3
 from tests.harness.waiting import until
 
 NOT_YET = {  # verb: what Cairn says of it
-    ("admin", "config", "get", "m", "compression"): "cairn.ini",
+    ("admin", "config", "get", "m", "scanner"): "cairn.ini",
     ("admin", "heal", "m"): "repairs automatically",
 }
 
