@@ -16,7 +16,8 @@ import sys
 from unittest import mock
 
 from tests.golden.features import DOCUMENTS, document, feature_buckets, features_are_there, jobs_go_on
-from tests.golden.sets import HERE, S3, Set, addresses, binary, cairn, equal, ids_of, local_cluster, pattern, quote, true
+from tests.golden.sets import (HERE, S3, GoldenMachines, Set, addresses, binary, cairn, equal, ids_of, local_cluster, pattern, quote,
+                               true)
 from tests.harness import s3http, scratch
 from tests.harness.counter import Counter, choose
 from tests.harness.preload import shifted_clock
@@ -209,6 +210,33 @@ def cluster_set(golden, kind):
         all_is_there(s3, said, ["today/1", "today/2"])
 
 
+# ---- machines of `cairn server --cluster` ----
+
+def machines_set(golden):
+    said = golden.manifest["machines"]
+    with addresses(), Folder() as folder:
+        golden.unpack("machines", folder)
+        with GoldenMachines(folder) as machines:
+            equal(machines.ids(), {kind: said[kind] for kind in ("nodes", "disks")}, "nobody joined as somebody else")
+            equal((machines.ask("status")["durability_rule"], machines.ask("zone", "list")["leader_zone"]), ("zone", "zone2"), "the zones")
+            all_is_there(machines.s3(), said)
+            is_whole(machines.admin, said)
+            uploads_go_on(machines.s3(), said)
+            jobs_go_on(machines.s3(), machines.ask, said)
+            writes_go_on(machines.s3(), ["today/1", "today/2"])
+            equal(machines.restart(), 0, "exit status")
+            all_is_there(machines.s3(), said, ["today/1", "today/2"])
+            is_whole(machines.admin, said)
+            machines.running[machines.names[-1]].kill()
+            until("the others serve without it", lambda: machines.s3().get("golden", "upload").status == 200)
+            parity_is_parity(machines.s3(), said)
+
+
+def parity_is_parity(s3, said):
+    for key, was in said["buckets"]["golden"].items():
+        equal(hashlib.sha256(s3.get("golden", key).body).hexdigest(), was["sha256"], f"bytes of {key!r} without a machine")
+
+
 # ---- a backup of a cluster's metadata ----
 
 def put_backup(golden, server):
@@ -262,9 +290,11 @@ def main():
     counter = Counter("golden")
     sets = sorted(name for name in os.listdir(HERE) if os.path.exists(os.path.join(HERE, name, "manifest.json")))
     true(sets, "there is no set")
-    kinds = {"server": (server_set,), "cluster": (cluster_set, "cluster"), "held": (cluster_set, "held"), "backup": (backup_set,)}
-    wanted = [name for word in sys.argv[1:] for name in ([f"{word}-{kind}" for kind in kinds] if word in sets else [word])]
-    for name in choose([f"{commit}-{kind}" for commit in sets for kind in kinds], wanted):
+    kinds = {"server": (server_set,), "cluster": (cluster_set, "cluster"), "held": (cluster_set, "held"), "backup": (backup_set,),
+             "machines": (machines_set,)}
+    names = {commit: [f"{commit}-{kind}" for kind in kinds if kind in Set(os.path.join(HERE, commit)).manifest] for commit in sets}
+    wanted = [name for word in sys.argv[1:] for name in names.get(word, [word])]
+    for name in choose([name for commit in sets for name in names[commit]], wanted):
         commit, _, kind = name.partition("-")
         function, *args = kinds[kind]
         counter.case(name, set_case, function, Set(os.path.join(HERE, commit)), *args)

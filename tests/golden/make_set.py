@@ -1,6 +1,7 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """Makes the golden set of a release: tests/golden/COMMIT with a manifest, the directories of a `cairn server`, those of a cluster,
-a backup of that cluster's metadata, and the directories of a cluster that one voter of an older program, OLDER, holds at its level.
+a backup of that cluster's metadata, the directories of a cluster that one voter of an older program, OLDER, holds at its level, and those
+of three machines of `cairn server --cluster`.
 
     tests/golden/make_set.py COMMIT OLDER
 
@@ -18,8 +19,8 @@ import tempfile
 import time
 
 from tests.golden.features import delete_gone, put_features, put_gone
-from tests.golden.sets import (ACCESS, ADMIN_PORT, HERE, HOST, ROOT, RPC_PORT, S3, SECRET, Set, addresses, binary, equal, ids_of,
-                               local_cluster, objects, pack, pattern, quote, true)
+from tests.golden.sets import (ACCESS, ADMIN_PORT, HERE, HOST, ROOT, RPC_PORT, S3, SECRET, GoldenMachines, Set, addresses, binary, equal,
+                               ids_of, local_cluster, objects, pack, pattern, quote, true)
 from tests.harness.past_program import program_of
 from tests.harness.server import Server
 
@@ -171,6 +172,24 @@ def of_held(older, target):
         return made.packed(said, target)
 
 
+def of_machines(target):
+    with tempfile.TemporaryDirectory(prefix="cairn-golden-") as folder:
+        machines = GoldenMachines(folder)
+        for disk in machines.disks:
+            os.mkdir(disk)
+        with machines:
+            said = fill(machines.s3())
+            said["features"] = put_features(machines.s3(), machines.ask)
+            put_gone(machines.s3())
+            delete_gone(machines.s3())
+            machines.run("zone", "set", "--leader", "zone2")
+            machines.run("status", "--wait", "2m")
+            status = machines.ask("status")
+            said.update(machines.ids(), erasure=status["erasure"], access_key=ACCESS, secret_key=SECRET)
+            equal((status["durability_rule"], machines.stop()), ("zone", 0), "the rule, and the exit status")
+        return {**said, **pack(folder, os.listdir(folder), target)}
+
+
 def main():
     if len(sys.argv) != 3 or not all(re.fullmatch("[0-9a-f]{7,40}", word) for word in sys.argv[1:]):
         sys.exit(__doc__)
@@ -184,11 +203,12 @@ def main():
     manifest = {"version": version, "commit": commit, "made": time.strftime("%Y-%m-%d", time.gmtime()),
                 "server": of_server(golden.archive("server"))}
     with addresses():
-        manifest.update(of_cluster(golden), held=of_held(program_of(older), golden.archive("held")))
+        manifest.update(of_cluster(golden), held=of_held(program_of(older), golden.archive("held")),
+                        machines=of_machines(golden.archive("machines")))
     with open(golden.path, "w", encoding="utf-8") as file:
         json.dump(manifest, file, indent=1, sort_keys=True)
         file.write("\n")
-    for kind in ("server", "cluster", "backup", "held"):
+    for kind in ("server", "cluster", "backup", "held", "machines"):
         print(f"{golden.archive(kind)}: {manifest[kind]['archive_bytes']} bytes")
 
 

@@ -8,6 +8,7 @@ import os
 import subprocess
 import tarfile
 
+from tests.harness.cluster_store import Machines
 from tests.harness.counter import equal, true  # noqa: F401
 from tests.harness.paths import binary
 from tests.harness.ports import cluster_ports, exclusive
@@ -104,6 +105,24 @@ def ids_of(cluster):
 def addresses():
     """The golden cluster's addresses, for one user of them at a time."""
     return exclusive("the addresses of the golden clusters")
+
+
+class GoldenMachines(Machines):
+    """Three machines of `cairn server --cluster` in three zones. Their directories are below `folder`."""
+
+    def __init__(self, folder):
+        super().__init__(disks=0, args=["--erasure", "2+1"], keys=(ACCESS, SECRET))
+        self.gateway_port, self.admin_port = RPC_PORT, ADMIN_PORT
+        self.addresses = self.hosts = [HOST.format(number) for number in (1, 2, 3)]
+        self.host, self.names = self.hosts[0], [f"{address}-{RPC_PORT}" for address in self.addresses]
+        self.folders = {name: [os.path.join(folder, f"m{number}{disk}") for disk in "ab"] for number, name in enumerate(self.names, 1)}
+
+    def listen_options(self, host):
+        return [*super().listen_options(host), "--zone", f"zone{self.hosts.index(host) + 1}"]
+
+    def ids(self):
+        return {kind: sorted(entry["id"] for entry in self.ask(word, "list")[kind] if entry.get("role") != "gateway")
+                for word, kind in (("node", "nodes"), ("disk", "disks"))}
 
 
 def cairn(admin, access, secret, *words):

@@ -17,8 +17,8 @@ def build(folder: str, preset: str, target: str) -> str:
     env = os.environ | raft.environment()
     if folder != ROOT and shutil.which("ccache"):  # older commits do not look for it themselves
         env.update(CMAKE_C_COMPILER_LAUNCHER="ccache", CCACHE_BASEDIR=folder, CCACHE_NOHASHDIR="1", CCACHE_DEPEND="1")
-    done = subprocess.run([os.path.join(folder, "tools", "build.sh"), preset, target], env=env, capture_output=True, text=True,
-                          check=False)
+    script = next(path for path in (f"{folder}/tools/dev/build.sh", f"{folder}/tools/build.sh") if os.path.exists(path))
+    done = subprocess.run([script, preset, target], env=env, capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise RuntimeError(f"build of {target} in {folder}: {(done.stdout + done.stderr)[-2000:]}")
     return os.path.join(folder, "build", preset, target)
