@@ -164,6 +164,12 @@ struct admission {                   /* care executor */
 };
 
 struct punch;
+struct missing_files {
+    uint64_t segment; /* one whose file was gone at the start, and whose row is kept; 0: there is none */
+    bool is_searching;
+    struct shard_name next; /* where the search continues */
+};
+
 struct care_state {                    /* care executor */
     struct task tick;
     struct segment *retiring;          /* waits for its grace period */
@@ -183,8 +189,7 @@ struct care_state {                    /* care executor */
     struct timer scrub_timer;
     uint64_t scrub_bytes_per_second;   /* 0: off */
     bool scrub_running;
-    bool misses_files;             /* the start has missed a segment with shards, and they have not all been searched for */
-    struct shard_name search_next; /* where that search continues */
+    struct missing_files missing;
     struct index_scrub scrub;
     struct index_pace pace;
     uint64_t scrub_began_ms; /* the pass under way, by the scrub's clock. If it was restarted, pace.since_wall_ms is earlier */
@@ -390,6 +395,13 @@ void victim_segment_dropped(struct node_disk *disk, const struct segment *droppe
 /* node_compact.c and node_relocate.c: care executor. They call care_compaction_ended() later. */
 void compact_start(struct node_disk *disk, struct segment *log_segment);
 void relocate_start(struct node_disk *disk, struct segment *data_segment);
+
+/* node_missing.c: care executor */
+/* Log executor, at the start: the index has this segment, but its file is gone. Returns whether its row must stay. */
+bool missing_segment_note(struct node_disk *disk, uint64_t number, const struct index_segment *stats);
+/* Whether this row of the index is a shard without its file. Listings leave those out, so that fsck finds them. */
+bool missing_hides(struct node_disk *disk, struct slice key, struct slice value);
+MUST_CHECK enum errc missing_search_step(struct node_disk *disk); /* while care.missing.is_searching */
 
 /* node_scrub.c: care executor */
 void scrub_set(struct node_disk *disk, uint64_t bytes_per_second);

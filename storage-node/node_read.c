@@ -588,7 +588,7 @@ static enum errc list_names(struct node_op *op, struct error *e)
     vt->iterator_seek(it, index_key_slice(&from));
     for (; vt->iterator_valid(it) && reply.count < limit; vt->iterator_next(it)) {
         struct slice key = vt->iterator_key(it);
-        if (key.len == 1 + SHARD_NAME_BYTES) {
+        if (key.len == 1 + SHARD_NAME_BYTES && !missing_hides(op->disk, key, vt->iterator_value(it))) {
             enc_raw(&names, key.data + 1, SHARD_NAME_BYTES);
             reply.count++;
         }

@@ -214,8 +214,9 @@ static void index_load_segment(struct node_disk *disk, struct slice key, const s
     uint64_t number = load_be64(key.data + 1);
     struct segment *segment = segments_find(disk->segments, number);
     if (segment == NULL) {
-        disk->kv->vt->batch_delete(disk->log.batch, key); /* its file is gone */
-        disk->care.misses_files |= stats->live_count > 0; /* or the index is older than their frees, and the search finds nothing */
+        if (!missing_segment_note(disk, number, stats)) {
+            disk->kv->vt->batch_delete(disk->log.batch, key); /* its file is gone */
+        }
         return;
     }
     atomic_store(&segment->live_bytes, stats->live_bytes);

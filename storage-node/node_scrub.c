@@ -4,7 +4,6 @@
  *
  * Each step divides the work that is left by the time that is left, so the scrub makes up for downtime and for a busy disk.
  * Between two passes it does not touch the disk, which may then sleep.
- * If the start misses a file, a search of the index alone comes first, and checks only the shards that were in such files.
  */
 #include "storage-node/node_disk.h"
 
@@ -260,7 +259,6 @@ static uint64_t pace_delay_ms(struct node_disk *disk, uint64_t began_ns, uint64_
 /* ---- a step ---- */
 
 struct step {
-    bool is_search; /* for the shards of missing files; it is no part of a pass */
     struct shard_name names[STEP_SHARDS_MAX];
     unsigned count;
     uint64_t cost, skipped_cost;
@@ -284,23 +282,11 @@ static struct shard_name name_after(struct shard_name name)
     return name;
 }
 
-static bool lacks_a_file(const struct node_disk *disk, const struct index_entry *entry)
-{
-    return segments_find(disk->segments, entry->log_segment) == NULL ||
-           (entry->large && segments_find(disk->segments, entry->data_segment) == NULL);
-}
-
 /* Shards that were written during the pass wait for the next one, or fast writers could keep it from ever ending. Compaction has
  * checked those that it moved. */
 static void step_add(const struct node_disk *disk, struct step *step, struct shard_name name, const struct index_entry *entry)
 {
     step->next = name_after(name);
-    if (step->is_search) {
-        if (lacks_a_file(disk, entry)) {
-            step->names[step->count++] = name;
-        }
-        return;
-    }
     if ((entry->large ? entry->data_segment : entry->log_segment) >= disk->care.pace.segment_end) {
         step->skipped_cost += scrub_cost(entry);
         return;
@@ -333,7 +319,7 @@ static enum errc step_plan(struct node_disk *disk, uint64_t cost_max, struct ste
 {
     const struct kv_vt *vt = disk->kv->vt;
     struct error e = ERROR_INIT;
-    struct index_key from = index_key_shard(step->is_search ? &disk->care.search_next : &disk->care.scrub.next);
+    struct index_key from = index_key_shard(&disk->care.scrub.next);
     struct index_key end = index_key_end('x');
     unsigned call = watch_begin(&disk->watch);
     struct kv_iterator *it = vt->iterate(disk->kv, index_key_slice(&from), index_key_slice(&end));
@@ -345,9 +331,9 @@ static enum errc step_plan(struct node_disk *disk, uint64_t cost_max, struct ste
 }
 
 /* An error means that the shard could not be checked. */
-static enum errc scrub_shard(struct node_disk *disk, const struct shard_name *name, struct step *step)
+static enum errc scrub_shard(struct node_disk *disk, const struct shard_name *name, struct spans *spans)
 {
-    struct shard_check check = { .memory = ENC_INIT, .spans = &step->spans };
+    struct shard_check check = { .memory = ENC_INIT, .spans = spans };
     struct index_entry entry = { .shard_bytes = 0 };
     struct error e = ERROR_INIT;
     enum errc rc = shard_verify(disk, name, true, &check, &entry, &e);
@@ -360,10 +346,8 @@ static enum errc scrub_shard(struct node_disk *disk, const struct shard_name *na
     } else if (rc != ERRC_OK) {
         return disk_fault(disk, rc, &e, "scrub");
     }
-    if (!step->is_search) {
-        disk->care.pace.shards++;
-        disk->care.pace.bytes += (uint64_t)entry.shard_bytes + entry.meta_bytes + RECORD_HEADER_BYTES;
-    }
+    disk->care.pace.shards++;
+    disk->care.pace.bytes += (uint64_t)entry.shard_bytes + entry.meta_bytes + RECORD_HEADER_BYTES;
     return ERRC_OK;
 }
 
@@ -371,7 +355,7 @@ static enum errc step_run(struct node_disk *disk, uint64_t rate, struct step *st
 {
     enum errc rc = step_plan(disk, rate / STEPS_PER_SECOND, step);
     for (unsigned i = 0; i < step->count && rc == ERRC_OK; i++) {
-        rc = atomic_load(&disk->closing) ? ERRC_CANCELED : scrub_shard(disk, &step->names[i], step);
+        rc = atomic_load(&disk->closing) ? ERRC_CANCELED : scrub_shard(disk, &step->names[i], &step->spans);
     }
     spans_free(&step->spans);
     return rc;
@@ -433,23 +417,11 @@ static uint64_t retry_ms(const struct node_disk *disk)
     return tenth_ms > 0 && tenth_ms < RETRY_MS ? tenth_ms : RETRY_MS;
 }
 
-/* It pauses after findings, so that their reports do not pile up. */
-static uint64_t search_step(struct node_disk *disk)
-{
-    struct step step = { .is_search = true };
-    if (step_run(disk, 0, &step) != ERRC_OK) {
-        return retry_ms(disk);
-    }
-    disk->care.search_next = step.next;
-    disk->care.misses_files = !step.ends_pass;
-    return step.count > 0 ? 1000 / STEPS_PER_SECOND : 1;
-}
-
 /* Returns the time until the next one. */
 static uint64_t scrub_step(struct node_disk *disk)
 {
-    if (disk->care.misses_files) {
-        return search_step(disk);
+    if (disk->care.missing.is_searching) {
+        return missing_search_step(disk) == ERRC_OK ? 1 : retry_ms(disk);
     }
     if (!pass_is_under_way(disk) && rest_ms(disk) > 0) {
         scrub_publish(disk); /* the period follows the size of the file system */

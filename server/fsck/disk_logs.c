@@ -139,7 +139,7 @@ static void word_compare(struct disk_logs *logs, struct disk_log *known, const s
     if (anew && view->found < known->written) {
         doubt(logs, known, view, "its contents are older than the metadata expects");
     } else if (damage > (anew ? 0 : known->damage)) {
-        doubt(logs, known, view, "its log is damaged");
+        doubt(logs, known, view, "its log is damaged, or files are missing");
     }
     logs->urgent = logs->urgent || anew || known->damage != damage;
     disk_log_rows_change(&logs->rows, known);

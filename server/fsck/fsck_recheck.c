@@ -54,7 +54,7 @@ static enum errc shard_stat(struct fsck_walk *walk, const struct fsck_doubt *dou
     enum errc rc = wait_call(disk->channel, walk->server->completions, &call);
     rpc_call_release(&call);
     enc_free(&head);
-    return rc;
+    return rc == ERRC_CORRUPT && doubt->kind == DOUBT_ABSENT ? ERRC_NOT_FOUND : rc; /* its index names it, but its file is gone */
 }
 
 static enum errc orphan_judge(struct fsck_walk *walk, const struct fsck_doubt *doubt, enum verdict *ret_verdict)

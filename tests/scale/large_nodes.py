@@ -6,17 +6,22 @@
 import os
 import random
 import re
+import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from tests.harness import past_program
+from tests.harness.cluster_store import Machines
 from tests.harness.counter import equal, true
 from tests.harness.paths import binary
 from tests.harness.preload import slow_disk
+from tests.harness.server import Server
 from tests.harness.waiting import until
 from tests.recovery.clusters import RELEASED
 from tests.recovery.stores import MIB, TESTS, Cluster, Single, ok, run_cases
+
+MANY = 2500
 
 
 def body(number):
@@ -57,13 +62,55 @@ def segments_that_were_damaged_during_a_stop_are_repaired(world):
     with headless.open("r+b") as file:
         file.write(bytes(4096))
     server.up()
-    until("the missing file's shards are rebuilt", lambda: server.ask("repair", "status")["rebuilt_extents"] >= segments.count(segments[0]))
+    until("the missing file's shards are rebuilt", lambda: shard(0).get("segment", segments[0]) != segments[0])
     server.run("scrub", "start")
     damaged = segments.count(segments[0]) + segments.count(segments[-1])
     until("the shards are rebuilt", lambda: server.ask("repair", "status")["rebuilt_extents"] >= damaged)
     until("the damaged file is deleted", lambda: not headless.exists())
     server.lose(server.disks[1])
     check(server, range(12))
+
+
+def check_missing_files_are_rebuilt(store, start, lose_another):
+    """More shards than the queues for reports hold, and a restart right after they were noticed. Nobody asks for fsck."""
+    def small(number):
+        return random.Random(number).randbytes(140_000)
+
+    ok(store.s3().make_bucket("probe"))
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda number: ok(store.s3().put("probe", str(number), small(number))), range(MANY)))
+    equal(store.stop(), 0, "exit status")
+    for segment in sorted(Path(store.disks[0]).glob("segments/*.seg"))[:-1]:
+        segment.unlink()
+    start()
+    equal(store.stop(), 0, "exit status")
+    start()
+    until("the disk is in doubt", lambda: "disk_in_doubt" in store.log)
+    store.run("status", "--wait", "5m")
+    store.run("fsck")
+    lose_another()
+    s3 = store.s3()
+    until("the store serves", lambda: s3.get("probe", "0").status == 200)
+    equal([number for number in range(MANY) if s3.get("probe", str(number)).body != small(number)], [], "unreadable objects")
+
+
+def thousands_of_missing_shards_are_rebuilt_on_a_server(_world):
+    with Server(disks=3) as server:
+        def lose_a_disk():
+            server.stop()
+            shutil.rmtree(server.disks.pop(1))
+            server.start()
+        check_missing_files_are_rebuilt(server, server.start, lose_a_disk)
+
+
+def thousands_of_missing_shards_are_rebuilt_on_a_cluster(_world):
+    with Machines(disks=1, args=["--erasure", "2+1"]) as cluster:
+        def start_without_waiting_for_health():
+            for name in cluster.names:
+                cluster.start_machine(name)
+            for machine in cluster.running.values():
+                machine.wait()
+        check_missing_files_are_rebuilt(cluster, start_without_waiting_for_health, lambda: cluster.running[cluster.names[1]].kill())
 
 
 def a_node_goes_back_to_the_release(world):
@@ -162,8 +209,10 @@ def a_node_serves_256_directories(world):
     true("at most 256 directories" in said, said)
 
 
-CASES = (a_disk_with_300000_segments_opens_few, segments_that_were_damaged_during_a_stop_are_repaired, a_node_goes_back_to_the_release,
-         an_overdue_scrub_is_reported, a_released_voter_hears_a_node_with_an_overdue_scrub, two_loops_share_a_gateways_traffic,
+CASES = (a_disk_with_300000_segments_opens_few, segments_that_were_damaged_during_a_stop_are_repaired,
+         thousands_of_missing_shards_are_rebuilt_on_a_server, thousands_of_missing_shards_are_rebuilt_on_a_cluster,
+         a_node_goes_back_to_the_release, an_overdue_scrub_is_reported, a_released_voter_hears_a_node_with_an_overdue_scrub,
+         two_loops_share_a_gateways_traffic,
          loops_follow_the_usable_cores, writes_succeed_right_after_a_node_with_many_disks_dies, a_node_serves_256_directories)
 
 if __name__ == "__main__":

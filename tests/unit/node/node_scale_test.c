@@ -245,7 +245,7 @@ static void the_scrub_finds_missing_and_damaged_segments(void **state)
     assert_int_equal(truncate(path_of(4, path), 8192), 0);
     start();
     assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
-    WAIT_UNTIL(atomic_load(&f.client.corrupt_count) >= 3);
+    WAIT_UNTIL(atomic_load(&f.client.corrupt_count) >= 4); /* the missing file, and three shards */
     for (uint64_t id = 1; id <= 3; id++) { /* as a repair does */
         assert_int_equal(read_shard(id), ERRC_CORRUPT);
         assert_int_equal(node_client_free(&f.client, &id, 1), ERRC_OK);
@@ -256,7 +256,7 @@ static void the_scrub_finds_missing_and_damaged_segments(void **state)
     assert_int_equal(read_shard(4), ERRC_OK);
 }
 
-static void a_missing_segment_is_reported_between_two_passes(void **state)
+static void each_start_reports_a_missing_segment_without_a_pass(void **state)
 {
     (void)state;
     char path[PATH_BYTES];
@@ -267,12 +267,14 @@ static void a_missing_segment_is_reported_between_two_passes(void **state)
     node_fixture_stop(&f);
     assert_int_equal(unlink(path_of(3, path)), 0);
     f.options.scrub_period_ms = 86400000;
+    for (unsigned starts = 0; starts < 2; starts++) {
+        start();
+        assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
+        WAIT_UNTIL(node_scrub_view(f.client.node, f.client.disk, &view) == ERRC_OK && view.damaged > 0);
+        assert_int_not_equal(view.next_wall_ms, 0);
+        node_fixture_stop(&f);
+    }
     start();
-    assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
-    WAIT_UNTIL(atomic_load(&f.client.corrupt_count) > 0);
-    assert_int_equal(node_scrub_view(f.client.node, f.client.disk, &view), ERRC_OK);
-    assert_int_equal(view.damaged, 1);
-    assert_int_not_equal(view.next_wall_ms, 0);
 }
 
 static void row_mark(uint64_t number, struct index_segment *row)
@@ -324,7 +326,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(many_segments_cost_neither_opens_nor_visits, setup, teardown),
         cmocka_unit_test_setup_teardown(a_crash_or_an_older_release_leaves_few_to_open, setup, teardown),
         cmocka_unit_test_setup_teardown(the_scrub_finds_missing_and_damaged_segments, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_missing_segment_is_reported_between_two_passes, setup, teardown),
+        cmocka_unit_test_setup_teardown(each_start_reports_a_missing_segment_without_a_pass, setup, teardown),
         cmocka_unit_test_setup_teardown(a_file_in_the_place_of_another_is_not_punched, setup, teardown),
         cmocka_unit_test_setup_teardown(data_segments_grow_larger_than_log_segments, setup, teardown),
     };

@@ -1,0 +1,114 @@
+/*
+ * Segment files that were gone at the start. Their shards are still in the index, so the metadata would count them until a scrub came by.
+ *
+ * After a crash, the index may also name a file that was rightly deleted. So the index is searched for a shard that lacks its file. If
+ * there is one, the disk reports damage without a name, and the leader runs fsck until all are rebuilt (server/fsck/disk_logs.h).
+ * The row of one missing segment stays in the index until a search has found nothing, so that a restart does not forget the rest.
+ */
+#include "storage-node/node_disk.h"
+
+#include "common/base/mem.h"
+
+#define SEARCH_ROWS 4096 /* of one step; repair waits for the same executor */
+
+bool missing_segment_note(struct node_disk *disk, uint64_t number, const struct index_segment *stats)
+{
+    if (stats->live_count == 0 || disk->care.missing.segment != 0) {
+        return false;
+    }
+    disk->care.missing = (struct missing_files){ .segment = number, .is_searching = true };
+    return true;
+}
+
+static bool entry_lacks_a_file(const struct node_disk *disk, const struct index_entry *entry)
+{
+    return segments_find(disk->segments, entry->log_segment) == NULL ||
+           (entry->large && segments_find(disk->segments, entry->data_segment) == NULL);
+}
+
+bool missing_hides(struct node_disk *disk, struct slice key, struct slice value)
+{
+    struct shard_name name;
+    struct index_entry entry;
+    if (disk->care.missing.segment == 0 || !shard_name_from_key(key, &name) || index_entry_decode(value, &entry) != ERRC_OK ||
+        !entry_lacks_a_file(disk, &entry)) {
+        return false;
+    }
+    struct enc memory = ENC_INIT; /* The row is read again, because compaction may have moved the shard and deleted its old file. */
+    struct error e = ERROR_INIT;
+    const bool is_lost = index_get(disk, &name, false, &memory, &entry, &e) == ERRC_OK && entry_lacks_a_file(disk, &entry);
+    enc_free(&memory);
+    return is_lost;
+}
+
+struct row_removal {
+    struct log_op log;
+    uint64_t segment;
+};
+
+static void removal_note(struct log_op *log, struct kv_batch *batch)
+{
+    const struct index_key key = index_key_segment(container_of(log, struct row_removal, log)->segment);
+    log->disk->kv->vt->batch_delete(batch, index_key_slice(&key));
+}
+
+static void removal_done(struct log_op *log, enum errc rc, struct error *e)
+{
+    (void)rc; /* if the row stays, the next start searches again */
+    (void)e;
+    struct node_disk *disk = log->disk;
+    mem_free(container_of(log, struct row_removal, log));
+    atomic_fetch_sub(&disk->pending, 1);
+}
+
+static void missing_forget(struct node_disk *disk)
+{
+    struct row_removal *removal = mem_zalloc(sizeof(*removal));
+    removal->segment = disk->care.missing.segment;
+    removal->log.kind = LOG_NOTE;
+    removal->log.note = removal_note;
+    removal->log.done = removal_done;
+    disk->care.missing = (struct missing_files){ .segment = 0 };
+    atomic_fetch_add(&disk->pending, 1);
+    log_submit(disk, &removal->log);
+}
+
+enum search_result { SEARCH_GOES_ON, SEARCH_FOUND_ONE, SEARCH_FOUND_NONE };
+
+static enum search_result rows_search(struct node_disk *disk, struct kv_iterator *it)
+{
+    const struct kv_vt *vt = disk->kv->vt;
+    for (unsigned rows = 0; vt->iterator_valid(it); rows++, vt->iterator_next(it)) {
+        if (rows >= SEARCH_ROWS && shard_name_from_key(vt->iterator_key(it), &disk->care.missing.next)) {
+            return SEARCH_GOES_ON;
+        }
+        if (missing_hides(disk, vt->iterator_key(it), vt->iterator_value(it))) {
+            return SEARCH_FOUND_ONE;
+        }
+    }
+    return SEARCH_FOUND_NONE;
+}
+
+enum errc missing_search_step(struct node_disk *disk)
+{
+    const struct kv_vt *vt = disk->kv->vt;
+    const struct index_key from = index_key_shard(&disk->care.missing.next), end = index_key_end('x');
+    struct error e = ERROR_INIT;
+    const unsigned call = watch_begin(&disk->watch);
+    struct kv_iterator *it = vt->iterate(disk->kv, index_key_slice(&from), index_key_slice(&end));
+    vt->iterator_seek(it, index_key_slice(&from));
+    const enum search_result result = rows_search(disk, it);
+    const enum errc rc = result == SEARCH_FOUND_NONE ? vt->iterator_error(it, &e) : ERRC_OK;
+    vt->iterator_destroy(it);
+    watch_end(&disk->watch, call);
+    if (rc != ERRC_OK) {
+        return disk_fault(disk, rc, &e, FAULT_INDEX);
+    }
+    if (result == SEARCH_FOUND_ONE) {
+        disk->care.missing.is_searching = false;
+        disk_report_corrupt(disk, (struct extent_id){ { 0 } }, 0);
+    } else if (result == SEARCH_FOUND_NONE) {
+        missing_forget(disk);
+    }
+    return ERRC_OK;
+}
