@@ -42,7 +42,12 @@ def scattered_deletes_return_space(file_system):
         empty, load = store.free_share(), Overwrites(store, "large")
         load.fill(0.02)
         Client(store.machines[0]).delete_all(BUCKET, [str(number) for number in range(len(load.sizes)) if number % 10])
-        until(lambda: f"the space is free: {empty - store.free_share():.2%} is used", lambda: empty - store.free_share() < 0.006)
+
+        def used_share():
+            """Without the ballast, which a FUSE file system gets because it may hide a quota."""
+            ballast_bytes = sum(path.stat().st_size for path in store.machines[0].disks[0].glob("ballast.tmp"))
+            return empty - store.free_share() - ballast_bytes / (16384 << 20)
+        until(lambda: f"the space is free: {used_share():.2%} is used", lambda: used_share() < 0.006)
         load.check(range(0, len(load.sizes), 10))
 
 
