@@ -88,8 +88,9 @@ class Cluster:
         return Client(machine, self.health_port).request("GET", path).status
 
     def await_leader_metric(self, line):
-        until(f"the leader's metrics have {line}",
-              lambda: line in Client(self.leader(), ADMIN_PORT).request("GET", "/metrics/voter").body.decode().splitlines(), pause_seconds=0.5)
+        def lines():
+            return Client(self.leader(), ADMIN_PORT).request("GET", "/metrics/voter").body.decode().splitlines()
+        until(f"the leader's metrics have {line}", lambda: line in lines(), pause_seconds=0.5)
 
     def leader(self):
         return self.in_position("leader")[0]

@@ -348,7 +348,8 @@ void format_forecast(const json_t *json)
         if (worse > 0 || better > 0) {
             (void)printf("Of %lld placement groups, %lld %s have more shards of an extent in one %s, and %lld fewer. The maximum %s "
                          "be %lld (currently %lld).\n",
-                         groups, worse, would, levels[i], better, would, format_number(level, "most_after"), format_number(level, "most_before"));
+                         groups, worse, would, levels[i], better, would, format_number(level, "most_after"),
+                         format_number(level, "most_before"));
         }
         same = same && exposed == exposed_now && worse == 0 && better == 0;
     }
