@@ -108,8 +108,11 @@ json_t *move_forecast_domains(struct server *server, const struct meta_cluster_r
 void move_forecast_add(struct server *server, const struct meta_cluster_reply *map, const struct disk_id *leaving, unsigned count,
                   uint64_t bytes, json_t *json)
 {
-    struct background_progress progress;
-    background_progress(atomic_load(&server->background), &progress);
+    struct server_background *background = atomic_load(&server->background);
+    struct background_progress progress = { .moved_bytes_per_second_seen = 0 };
+    if (background != NULL) {
+        background_progress(background, &progress);
+    }
     (void)json_object_set_new(json, "eta_seconds", json_eta(bytes, progress.moved_bytes_per_second_seen));
     (void)json_object_set_new(json, "failure_domains", count > 0 ? move_forecast_domains(server, map, leaving, count) : json_null());
 }
