@@ -17,7 +17,7 @@ FOLDER = Path("/run/rig")  # network.isolate() mounts a private /run
 class Rig:
     """A context manager. All files are in memory; the logs are copied out after a failure or on request."""
 
-    def __init__(self, layout, program=PROGRAM, keep_logs=False, machine_programs=()):
+    def __init__(self, layout, program=PROGRAM, keep_logs=False):
         network.isolate()
         self.layout, self.program, self.logs = layout, program, FOLDER / "logs"
         self.keep_logs = keep_logs or bool(os.environ.get("CAIRN_TEST_KEEP"))
@@ -28,8 +28,6 @@ class Rig:
         self.logs.mkdir()
         for disks_mib, zone in zip(layout.disks_mib, layout.zones, strict=True):
             self.add_machine(disks_mib, zone)
-        for machine, own_program in zip(self.machines, machine_programs, strict=False):
-            machine.program = own_program
 
     def add_machine(self, disks_mib, zone=""):
         self.machines.append(Machine(len(self.machines) + 1, FOLDER, disks_mib, zone, self.program, self.environment))
