@@ -31,6 +31,7 @@ struct node {
     _Atomic uint64_t metadata_bytes;
     atomic_bool refuses_new_shards;
     atomic_uint events;            /* callbacks on their way to home */
+    _Atomic uint64_t refused_reports; /* by on_corrupt */
     struct task start;             /* home: starts the ticking */
     struct timer tick;             /* home */
     uint64_t tick_ns;              /* home: of the last one */
@@ -59,8 +60,9 @@ static void event_run(struct task *task)
 {
     struct node_event *event = container_of(task, struct node_event, task);
     const struct node_callbacks *callbacks = &event->node->config.callbacks;
-    if (event->corrupt && callbacks->on_corrupt != NULL) {
-        callbacks->on_corrupt(callbacks->data, event->disk, event->extent, event->index);
+    if (event->corrupt && callbacks->on_corrupt != NULL &&
+        !callbacks->on_corrupt(callbacks->data, event->disk, event->extent, event->index)) {
+        atomic_fetch_add(&event->node->refused_reports, 1);
     }
     if (!event->corrupt && callbacks->on_disk_state != NULL) {
         callbacks->on_disk_state(callbacks->data, event->disk, event->state, event->reason);
@@ -93,6 +95,16 @@ void node_tell_corrupt(struct node_disk *disk, struct extent_id extent, uint8_t 
     event->extent = extent;
     event->index = index;
     event_post(event, disk);
+}
+
+bool node_has_pending_callbacks(const struct node *node)
+{
+    return atomic_load(&node->events) > 0;
+}
+
+uint64_t node_refused_reports(const struct node *node)
+{
+    return atomic_load(&node->refused_reports);
 }
 
 /* ---- calls ---- */

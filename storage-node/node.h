@@ -53,8 +53,9 @@ struct node_callbacks {
      * again by node_disk_reopen(). `reason` is borrowed for the call; empty where there is nothing to explain. */
     void (*on_disk_state)(void *data, struct disk_id disk, enum disk_state state, const char *reason);
     /* A stored shard does not match its checksums; found by a read, by scrub or at the start. A zero extent
-     * says that damage was found in the log whose shards cannot be named: compare all of the disk. */
-    void (*on_corrupt)(void *data, struct disk_id disk, struct extent_id extent, uint8_t index);
+     * says that damage was found in the log whose shards cannot be named: compare all of the disk.
+     * Returns false if too many reports wait. The scrub then repeats its own until they are accepted. */
+    bool (*on_corrupt)(void *data, struct disk_id disk, struct extent_id extent, uint8_t index);
     void *data;
 };
 

@@ -170,6 +170,20 @@ struct missing_files {
     struct shard_name next; /* where the search continues */
 };
 
+/* What one step of the scrub adds to its pass. */
+struct scrub_progress {
+    struct shard_name next;
+    bool ends_pass;
+    uint64_t cost, shards, bytes;
+};
+
+/* A step that has found damage counts only once its reports are accepted. */
+struct held_step {
+    bool is_waiting;
+    uint64_t refused_before; /* node_refused_reports() before the step */
+    struct scrub_progress progress;
+};
+
 struct care_state {                    /* care executor */
     struct task tick;
     struct segment *retiring;          /* waits for its grace period */
@@ -190,6 +204,7 @@ struct care_state {                    /* care executor */
     uint64_t scrub_bytes_per_second;   /* 0: off */
     bool scrub_running;
     struct missing_files missing;
+    struct held_step held_step;
     struct index_scrub scrub;
     struct index_pace pace;
     uint64_t scrub_began_ms; /* the pass under way, by the scrub's clock. If it was restarted, pace.since_wall_ms is earlier */
@@ -321,6 +336,8 @@ unsigned admit_pressure_percent(const struct node_disk *disk); /* 0: ample room;
 /* node.c: callbacks, on home */
 void node_tell_state(struct node_disk *disk, enum disk_state state, const char *reason);
 void node_tell_corrupt(struct node_disk *disk, struct extent_id extent, uint8_t index);
+bool node_has_pending_callbacks(const struct node *node);
+uint64_t node_refused_reports(const struct node *node); /* of all disks, since the start */
 
 /* node_check.c */
 void disk_check_log(const struct node_disk *disk);           /* log executor */

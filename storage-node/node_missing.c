@@ -4,6 +4,7 @@
  * After a crash, the index may also name a file that was rightly deleted. So the index is searched for a shard that lacks its file. If
  * there is one, the disk reports damage without a name, and the leader runs fsck until all are rebuilt (server/fsck/disk_logs.h).
  * The row of one missing segment stays in the index until a search has found nothing, so that a restart does not forget the rest.
+ * A rebuilt index has no such row. Listings leave those shards out all the same, so the next regular fsck finds them.
  */
 #include "storage-node/node_disk.h"
 
@@ -30,8 +31,7 @@ bool missing_hides(struct node_disk *disk, struct slice key, struct slice value)
 {
     struct shard_name name;
     struct index_entry entry;
-    if (disk->care.missing.segment == 0 || !shard_name_from_key(key, &name) || index_entry_decode(value, &entry) != ERRC_OK ||
-        !entry_lacks_a_file(disk, &entry)) {
+    if (!shard_name_from_key(key, &name) || index_entry_decode(value, &entry) != ERRC_OK || !entry_lacks_a_file(disk, &entry)) {
         return false;
     }
     struct enc memory = ENC_INIT; /* The row is read again, because compaction may have moved the shard and deleted its old file. */

@@ -15,6 +15,7 @@
 
 #define SAVE_EVERY_NS     (30 * UINT64_C(1000000000))
 #define RETRY_MS          30000 /* after a step that failed; also between two passes if there is no period */
+#define REPORT_AGAIN_MS   2000  /* after a report of damage was refused */
 #define STEP_DELAY_MS_MAX 60000
 #define FIND_BYTES (64u << 10)  /* finding a shard takes as long as reading and checking so many bytes: many are small */
 #define FLUSH_EVERY_NS    (600 * UINT64_C(1000000000)) /* on an idle disk nothing else makes the cursor durable */
@@ -261,9 +262,9 @@ static uint64_t pace_delay_ms(struct node_disk *disk, uint64_t began_ns, uint64_
 struct step {
     struct shard_name names[STEP_SHARDS_MAX];
     unsigned count;
-    uint64_t cost, skipped_cost;
-    struct shard_name next;
-    bool ends_pass;
+    uint64_t cost; /* of those; that of the progress includes the shards that were skipped */
+    struct scrub_progress progress;
+    bool has_found_damage;
     struct spans spans;
 };
 
@@ -286,9 +287,9 @@ static struct shard_name name_after(struct shard_name name)
  * checked those that it moved. */
 static void step_add(const struct node_disk *disk, struct step *step, struct shard_name name, const struct index_entry *entry)
 {
-    step->next = name_after(name);
+    step->progress.next = name_after(name);
+    step->progress.cost += scrub_cost(entry);
     if ((entry->large ? entry->data_segment : entry->log_segment) >= disk->care.pace.segment_end) {
-        step->skipped_cost += scrub_cost(entry);
         return;
     }
     step->names[step->count++] = name;
@@ -310,7 +311,7 @@ static enum errc step_fill(struct node_disk *disk, struct kv_iterator *it, uint6
         }
         step_add(disk, step, name, &entry);
     }
-    step->ends_pass = true;
+    step->progress.ends_pass = true;
     return vt->iterator_error(it, e);
 }
 
@@ -331,9 +332,9 @@ static enum errc step_plan(struct node_disk *disk, uint64_t cost_max, struct ste
 }
 
 /* An error means that the shard could not be checked. */
-static enum errc scrub_shard(struct node_disk *disk, const struct shard_name *name, struct spans *spans)
+static enum errc scrub_shard(struct node_disk *disk, const struct shard_name *name, struct step *step)
 {
-    struct shard_check check = { .memory = ENC_INIT, .spans = spans };
+    struct shard_check check = { .memory = ENC_INIT, .spans = &step->spans };
     struct index_entry entry = { .shard_bytes = 0 };
     struct error e = ERROR_INIT;
     enum errc rc = shard_verify(disk, name, true, &check, &entry, &e);
@@ -343,11 +344,12 @@ static enum errc scrub_shard(struct node_disk *disk, const struct shard_name *na
     }
     if (rc == ERRC_CORRUPT) {
         disk_report_corrupt(disk, name->extent, name->index);
+        step->has_found_damage = true;
     } else if (rc != ERRC_OK) {
         return disk_fault(disk, rc, &e, "scrub");
     }
-    disk->care.pace.shards++;
-    disk->care.pace.bytes += (uint64_t)entry.shard_bytes + entry.meta_bytes + RECORD_HEADER_BYTES;
+    step->progress.shards++;
+    step->progress.bytes += (uint64_t)entry.shard_bytes + entry.meta_bytes + RECORD_HEADER_BYTES;
     return ERRC_OK;
 }
 
@@ -355,17 +357,19 @@ static enum errc step_run(struct node_disk *disk, uint64_t rate, struct step *st
 {
     enum errc rc = step_plan(disk, rate / STEPS_PER_SECOND, step);
     for (unsigned i = 0; i < step->count && rc == ERRC_OK; i++) {
-        rc = atomic_load(&disk->closing) ? ERRC_CANCELED : scrub_shard(disk, &step->names[i], &step->spans);
+        rc = atomic_load(&disk->closing) ? ERRC_CANCELED : scrub_shard(disk, &step->names[i], step);
     }
     spans_free(&step->spans);
     return rc;
 }
 
-static void step_record(struct node_disk *disk, const struct step *step)
+static void step_record(struct node_disk *disk, const struct scrub_progress *progress)
 {
     struct care_state *care = &disk->care;
-    care->scrub.next = step->next;
-    care->pace.done_cost += step->cost + step->skipped_cost;
+    care->scrub.next = progress->next;
+    care->pace.done_cost += progress->cost;
+    care->pace.shards += progress->shards;
+    care->pace.bytes += progress->bytes;
     if (env_now_ns(disk->env) - care->scrub_saved_ns >= SAVE_EVERY_NS) {
         scrub_save(disk, false);
     }
@@ -389,6 +393,7 @@ static void pass_begin(struct node_disk *disk)
         care->pace.since_wall_ms = care->scrub_began_ms;
         care->scrub_flushed_ns = env_now_ns(disk->env);
     }
+    care->held_step.is_waiting = false;
     care->scrub.next = (struct shard_name){ .index = 0 };
     care->pace = (struct index_pace){ .since_wall_ms = care->pace.since_wall_ms, .segment_end = atomic_load(&disk->segments->next) };
     ASSERT(pass_is_under_way(disk));
@@ -417,11 +422,39 @@ static uint64_t retry_ms(const struct node_disk *disk)
     return tenth_ms > 0 && tenth_ms < RETRY_MS ? tenth_ms : RETRY_MS;
 }
 
+/* Returns the time until the next step. */
+static uint64_t step_finish(struct node_disk *disk, const struct scrub_progress *progress, uint64_t delay_ms)
+{
+    if (progress->ends_pass) {
+        pass_end(disk);
+        return rest_ms(disk);
+    }
+    step_record(disk, progress);
+    return delay_ms;
+}
+
+/* A refused report would be lost until the next pass, which may be months away, so the cursor stays and the step is repeated. */
+static uint64_t held_step_settle(struct node_disk *disk)
+{
+    struct held_step *held = &disk->care.held_step;
+    if (node_has_pending_callbacks(disk->node)) {
+        return 1;
+    }
+    held->is_waiting = false;
+    if (node_refused_reports(disk->node) != held->refused_before) {
+        return REPORT_AGAIN_MS;
+    }
+    return step_finish(disk, &held->progress, 1);
+}
+
 /* Returns the time until the next one. */
 static uint64_t scrub_step(struct node_disk *disk)
 {
     if (disk->care.missing.is_searching) {
         return missing_search_step(disk) == ERRC_OK ? 1 : retry_ms(disk);
+    }
+    if (disk->care.held_step.is_waiting) {
+        return held_step_settle(disk);
     }
     if (!pass_is_under_way(disk) && rest_ms(disk) > 0) {
         scrub_publish(disk); /* the period follows the size of the file system */
@@ -435,16 +468,17 @@ static uint64_t scrub_step(struct node_disk *disk)
     const uint64_t began_ns = env_now_ns(disk->env);
     const uint64_t rate = pace_rate(disk);
     atomic_store(&disk->scrub_rate, rate);
+    const uint64_t refused_before = node_refused_reports(disk->node);
     struct step step = { .count = 0 };
     if (step_run(disk, rate, &step) != ERRC_OK) {
         return retry_ms(disk);
     }
-    if (step.ends_pass) {
-        pass_end(disk);
-        return rest_ms(disk);
+    const uint64_t delay_ms = pace_delay_ms(disk, began_ns, step.cost * 1000000000 / rate);
+    if (step.has_found_damage) {
+        disk->care.held_step = (struct held_step){ .is_waiting = true, .refused_before = refused_before, .progress = step.progress };
+        return delay_ms;
     }
-    step_record(disk, &step);
-    return pace_delay_ms(disk, began_ns, step.cost * 1000000000 / rate);
+    return step_finish(disk, &step.progress, delay_ms);
 }
 
 static void scrub_tick(struct task *task)

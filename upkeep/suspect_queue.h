@@ -3,7 +3,7 @@
  *
  * Fed by readers (data_repair_hook), by the node's on_corrupt and by scrubs. The current record must still have
  * the shard on the disk where the damage was seen: what a stale reader missed is no news.
- * Bounded: beyond SUSPECTS_MAX waiting ones further reports are refused: the next read or scrub reports them again, fsck waits.
+ * Bounded: beyond SUSPECTS_MAX waiting ones further reports are refused: the next read reports them again, fsck and the scrub wait.
  * Thread: reports from any thread; the work on its executor.
  */
 #ifndef UPKEEP_SUSPECT_QUEUE_H

@@ -39,7 +39,7 @@ static bool is_same(const struct node_damaged *a, const struct node_damaged *b)
     return a->index == b->index && extent_id_equal(a->extent, b->extent) && disk_id_equal(a->disk, b->disk);
 }
 
-void damage_report_add(struct damage_report *report, struct disk_id disk, struct extent_id extent, uint8_t index)
+bool damage_report_add(struct damage_report *report, struct disk_id disk, struct extent_id extent, uint8_t index)
 {
     const struct node_damaged found = { disk, extent, index };
     (void)pthread_mutex_lock(&report->lock);
@@ -47,10 +47,12 @@ void damage_report_add(struct damage_report *report, struct disk_id disk, struct
     for (unsigned i = 0; i < report->count && !known; i++) {
         known = is_same(&report->shards[i], &found);
     }
-    if (!known && report->count < DAMAGE_MAX) {
+    const bool has_room = report->count < DAMAGE_MAX;
+    if (!known && has_room) {
         report->shards[report->count++] = found;
     }
     (void)pthread_mutex_unlock(&report->lock);
+    return known || has_room;
 }
 
 /* An answer other than OK: no leader. They wait for the next heartbeat that a leader answers. */

@@ -31,12 +31,13 @@ static void on_disk_state(void *data, struct disk_id disk, enum disk_state state
 }
 
 /* The reader uses parity instead, and names the object if that is not enough. */
-static void on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
+static bool on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
 {
     (void)data;
     (void)disk;
     (void)extent;
     (void)index;
+    return true;
 }
 
 /* The node rebuilds an index that is missing, so only a lack of space makes that an error. */

@@ -28,13 +28,16 @@ static void on_disk_state(void *data, struct disk_id disk, enum disk_state state
     atomic_store(&client->state, (int)state);
 }
 
-static void on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
+static bool on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
 {
     struct node_client *client = data;
     (void)disk;
     (void)extent;
     (void)index;
-    atomic_fetch_add(&client->corrupt_count, 1);
+    const unsigned limit = atomic_load(&client->corrupt_max);
+    const bool is_accepted = limit == 0 || atomic_load(&client->corrupt_count) < limit;
+    atomic_fetch_add(is_accepted ? &client->corrupt_count : &client->refused_count, 1);
+    return is_accepted;
 }
 
 struct node_callbacks node_client_callbacks(struct node_client *client)

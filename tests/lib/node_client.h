@@ -21,6 +21,8 @@ struct node_client {
     void *wait_data;
     atomic_int state;              /* last told by on_disk_state; 0: nothing yet */
     atomic_uint corrupt_count;     /* on_corrupt */
+    atomic_uint corrupt_max;       /* further reports are refused; 0: none is */
+    atomic_uint refused_count;
     char reason[256];
     struct error error;            /* of the last call that failed */
 };

@@ -71,14 +71,26 @@ def segments_that_were_damaged_during_a_stop_are_repaired(world):
     check(server, range(12))
 
 
-def check_missing_files_are_rebuilt(store, start, lose_another):
-    """More shards than the queues for reports hold, and a restart right after they were noticed. Nobody asks for fsck."""
-    def small(number):
-        return random.Random(number).randbytes(140_000)
+def small(number):
+    return random.Random(number).randbytes(140_000)
 
+
+def put_many(store):
+    """They have more shards on each disk than the queues for reports hold."""
     ok(store.s3().make_bucket("probe"))
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(lambda number: ok(store.s3().put("probe", str(number), small(number))), range(MANY)))
+
+
+def check_many(store):
+    s3 = store.s3()
+    until("the store serves", lambda: s3.get("probe", "0").status == 200)
+    equal([number for number in range(MANY) if s3.get("probe", str(number)).body != small(number)], [], "unreadable objects")
+
+
+def check_missing_files_are_rebuilt(store, start, lose_another):
+    """The store restarts right after it has noticed them. Nobody asks for fsck."""
+    put_many(store)
     equal(store.stop(), 0, "exit status")
     for segment in sorted(Path(store.disks[0]).glob("segments/*.seg"))[:-1]:
         segment.unlink()
@@ -89,9 +101,7 @@ def check_missing_files_are_rebuilt(store, start, lose_another):
     store.run("status", "--wait", "5m")
     store.run("fsck")
     lose_another()
-    s3 = store.s3()
-    until("the store serves", lambda: s3.get("probe", "0").status == 200)
-    equal([number for number in range(MANY) if s3.get("probe", str(number)).body != small(number)], [], "unreadable objects")
+    check_many(store)
 
 
 def thousands_of_missing_shards_are_rebuilt_on_a_server(_world):
@@ -111,6 +121,39 @@ def thousands_of_missing_shards_are_rebuilt_on_a_cluster(_world):
             for machine in cluster.running.values():
                 machine.wait()
         check_missing_files_are_rebuilt(cluster, start_without_waiting_for_health, lambda: cluster.running[cluster.names[1]].kill())
+
+
+def count_logged_damage(log):
+    lines = re.findall(r"event=shard_corrupt.*", log)
+    return len(lines) + sum(map(int, re.findall(r"suppressed=(\d+)", "\n".join(lines))))
+
+
+def one_scrub_has_thousands_of_damaged_shards_rebuilt(_world):
+    """The cluster has no leader until the scrub has found more than its storage node can keep."""
+    with Machines(disks=1, args=["--erasure", "2+1"]) as cluster:
+        ok(cluster.s3().make_bucket("first"))
+        for number in range(40):  # They occupy the scrub until the leader is gone, with which the reports that it holds are lost.
+            ok(cluster.s3().put("first", str(number), body(number)))
+        put_many(cluster)
+        for segment in Path(cluster.disks[0]).glob("segments/*.seg"):
+            with segment.open("r+b") as file:
+                for offset in range(32 * 1024, segment.stat().st_size, 32 * 1024):
+                    os.pwrite(file.fileno(), b"rot", offset)
+        cluster.run("repair", "pause")
+        cluster.run("scrub", "start")
+        for name in cluster.names[1:]:
+            cluster.running[name].kill()
+        until("the queue overflows", lambda: count_logged_damage(cluster.log) > MANY // 2)
+        for name in cluster.names[1:]:
+            cluster.start_machine(name)
+        for machine in cluster.running.values():
+            machine.wait()
+        until(lambda: f"every damaged shard is known: {cluster.ask('durability')}",
+              lambda: cluster.ask("status")["degraded_stripes"] >= MANY, pause_seconds=2)
+        cluster.run("repair", "resume")
+        cluster.run("status", "--wait", "5m")
+        cluster.running[cluster.names[1]].kill()
+        check_many(cluster)
 
 
 def a_node_goes_back_to_the_release(world):
@@ -211,8 +254,8 @@ def a_node_serves_256_directories(world):
 
 CASES = (a_disk_with_300000_segments_opens_few, segments_that_were_damaged_during_a_stop_are_repaired,
          thousands_of_missing_shards_are_rebuilt_on_a_server, thousands_of_missing_shards_are_rebuilt_on_a_cluster,
-         a_node_goes_back_to_the_release, an_overdue_scrub_is_reported, a_released_voter_hears_a_node_with_an_overdue_scrub,
-         two_loops_share_a_gateways_traffic,
+         one_scrub_has_thousands_of_damaged_shards_rebuilt, a_node_goes_back_to_the_release, an_overdue_scrub_is_reported,
+         a_released_voter_hears_a_node_with_an_overdue_scrub, two_loops_share_a_gateways_traffic,
          loops_follow_the_usable_cores, writes_succeed_right_after_a_node_with_many_disks_dies, a_node_serves_256_directories)
 
 if __name__ == "__main__":

@@ -114,7 +114,7 @@ static void damage_unnamed_note(struct server *server, struct disk_id disk)
 }
 
 /* A storage node has no background work: the voter that leads is told. */
-static void on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
+static bool on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
 {
     struct server *server = data;
     char path[SERVER_PATH_BYTES];
@@ -125,11 +125,12 @@ static void on_corrupt(void *data, struct disk_id disk, struct extent_id extent,
     struct server_background *background = atomic_load(&server->background);
     if (extent_id_is_zero(extent)) {
         damage_unnamed_note(server, disk);
-    } else if (background != NULL) {
-        (void)background_shard_corrupt(background, disk, extent, index); /* else the next scrub finds it again */
-    } else if (server->cluster != NULL && server->cluster->damage != NULL) {
-        damage_report_add(server->cluster->damage, disk, extent, index);
+        return true;
     }
+    if (background != NULL) {
+        return background_shard_corrupt(background, disk, extent, index);
+    }
+    return server->cluster != NULL && server->cluster->damage != NULL && damage_report_add(server->cluster->damage, disk, extent, index);
 }
 
 /* Waits until each disk has said what became of it; a disk that does not answer in time is simply not there yet. */

@@ -189,12 +189,10 @@ static void on_disk_state(void *data, struct disk_id disk, enum disk_state state
     }
 }
 
-static void on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
+static bool on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
 {
     struct node_sim *n = data;
-    if (n->on_corrupt != NULL) {
-        n->on_corrupt(n->data, disk, extent, index);
-    }
+    return n->on_corrupt == NULL || n->on_corrupt(n->data, disk, extent, index);
 }
 
 static const char *const disk_dirs[] = { DIR, DIR "1", DIR "2", DIR "3" };

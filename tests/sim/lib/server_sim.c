@@ -103,13 +103,14 @@ static void on_disk_state(void *data, struct disk_id disk, enum disk_state state
     }
 }
 
-static void on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
+static bool on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
 {
     struct server_sim *s = data;
     (void)disk;
     (void)extent;
     (void)index;
     s->corrupt_count++;
+    return true;
 }
 
 static void node_begin(struct server_sim *s)

@@ -86,12 +86,13 @@ static void on_disk_state(void *data, struct disk_id disk, enum disk_state state
     }
 }
 
-static void on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
+static bool on_corrupt(void *data, struct disk_id disk, struct extent_id extent, uint8_t index)
 {
     (void)data;
     (void)disk;
     (void)extent;
     (void)index;
+    return true;
 }
 
 static void on_status(void *data, enum errc status)

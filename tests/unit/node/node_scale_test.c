@@ -277,6 +277,38 @@ static void each_start_reports_a_missing_segment_without_a_pass(void **state)
     start();
 }
 
+static void a_pass_does_not_end_while_its_reports_are_refused(void **state)
+{
+    (void)state;
+    char path[PATH_BYTES];
+    write_shards(1, 4);
+    node_fixture_stop(&f);
+    assert_int_equal(truncate(path_of(3, path), 8192), 0);
+    assert_int_equal(truncate(path_of(4, path), 8192), 0);
+    f.options.scrub_period_ms = 86400000;
+    start();
+    atomic_store(&f.client.corrupt_max, 1);
+    assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
+    WAIT_UNTIL(atomic_load(&f.client.refused_count) >= 3); /* one of the first step, and both of its repetition */
+    assert_int_equal(node_client_status(&f.client).scrub_age_ms, UINT64_MAX);
+    atomic_store(&f.client.corrupt_max, 0);
+    WAIT_UNTIL(node_client_status(&f.client).scrub_age_ms != UINT64_MAX);
+    assert_int_equal(atomic_load(&f.client.corrupt_count), 3);
+}
+
+static void a_rebuilt_index_does_not_list_the_shard_of_a_missing_file(void **state)
+{
+    (void)state;
+    char path[PATH_BYTES];
+    write_shards(1, 4);
+    node_fixture_stop(&f);
+    assert_int_equal(unlink(path_of(3, path)), 0);
+    (void)snprintf(path, sizeof(path), "%s/index", f.dir);
+    assert_int_equal(kv_factory_rocksdb()->destroy(kv_factory_rocksdb(), path, NULL), ERRC_OK);
+    start();
+    assert_int_equal(node_client_list(&f.client), 3);
+}
+
 static void row_mark(uint64_t number, struct index_segment *row)
 {
     (void)number;
@@ -327,6 +359,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_crash_or_an_older_release_leaves_few_to_open, setup, teardown),
         cmocka_unit_test_setup_teardown(the_scrub_finds_missing_and_damaged_segments, setup, teardown),
         cmocka_unit_test_setup_teardown(each_start_reports_a_missing_segment_without_a_pass, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_pass_does_not_end_while_its_reports_are_refused, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_rebuilt_index_does_not_list_the_shard_of_a_missing_file, setup, teardown),
         cmocka_unit_test_setup_teardown(a_file_in_the_place_of_another_is_not_punched, setup, teardown),
         cmocka_unit_test_setup_teardown(data_segments_grow_larger_than_log_segments, setup, teardown),
     };
