@@ -58,7 +58,7 @@ def booted_cluster(systems):
 
 def three_machines_form_a_cluster(systems):
     with booted_cluster(systems) as (cluster, (_, lost, _)), cluster.under_load():
-        lost.run(f"systemctl stop {UNIT}")
+        lost.run(f"systemctl kill --signal=KILL {UNIT}; systemctl stop {UNIT}")  # or systemd would start it again
         cluster.await_offline(lost.machine)
         cluster.check_samples(cluster.others(lost.machine))
         cluster.writes += store(cluster.others(lost.machine), SAMPLES)
@@ -91,7 +91,9 @@ def a_cluster_upgrades_under_load(systems):
             equal(level(), old_level, "the level while one machine has the last release")
             cluster.check_samples()
         change_release(cluster, containers[-1], "/new.deb")
-        until("the level rises", lambda: level() > old_level)
+        new_level = max(node["level"] for node in cluster.query("node", "list")["nodes"])
+        true(new_level > old_level, f"the new release still has the level {old_level}")
+        until(f"the level rises to {new_level}", lambda: level() == new_level)
         cluster.writes += store(cluster.machines, SAMPLES)
 
 
