@@ -165,7 +165,6 @@ struct admission {                   /* care executor */
 
 struct punch;
 struct missing_files {
-    uint64_t segment; /* one whose file was gone at the start, and whose row is kept; 0: there is none */
     bool is_searching;
     struct shard_name next; /* where the search continues */
 };
@@ -413,12 +412,13 @@ void victim_segment_dropped(struct node_disk *disk, const struct segment *droppe
 void compact_start(struct node_disk *disk, struct segment *log_segment);
 void relocate_start(struct node_disk *disk, struct segment *data_segment);
 
-/* node_missing.c: care executor */
-/* Log executor, at the start: the index has this segment, but its file is gone. Returns whether its row must stay. */
-bool missing_segment_note(struct node_disk *disk, uint64_t number, const struct index_segment *stats);
-/* Whether this row of the index is a shard without its file. Listings leave those out, so that fsck finds them. */
+/* node_missing.c */
+#define MISSING_MARKER_SEGMENT 0 /* no file has this number, so each start takes its row for that of a missing file */
+/* Log executor, at the start: the index or the log names a segment with shards whose file is gone. */
+void missing_segment_note(struct node_disk *disk);
+/* Whether this row of the index is a shard without its file. Listings leave those out, so that fsck finds them. Any executor. */
 bool missing_hides(struct node_disk *disk, struct slice key, struct slice value);
-MUST_CHECK enum errc missing_search_step(struct node_disk *disk); /* while care.missing.is_searching */
+MUST_CHECK enum errc missing_search_step(struct node_disk *disk); /* care executor, while care.missing.is_searching */
 
 /* node_scrub.c: care executor */
 void scrub_set(struct node_disk *disk, uint64_t bytes_per_second);

@@ -3,8 +3,7 @@
  *
  * After a crash, the index may also name a file that was rightly deleted. So the index is searched for a shard that lacks its file. If
  * there is one, the disk reports damage without a name, and the leader runs fsck until all are rebuilt (server/fsck/disk_logs.h).
- * The row of one missing segment stays in the index until a search has found nothing, so that a restart does not forget the rest.
- * A rebuilt index has no such row. Listings leave those shards out all the same, so the next regular fsck finds them.
+ * A marker stays in the index until a search has found nothing, so that a restart does not forget them.
  */
 #include "storage-node/node_disk.h"
 
@@ -12,13 +11,17 @@
 
 #define SEARCH_ROWS 4096 /* of one step; repair waits for the same executor */
 
-bool missing_segment_note(struct node_disk *disk, uint64_t number, const struct index_segment *stats)
+void missing_segment_note(struct node_disk *disk)
 {
-    if (stats->live_count == 0 || disk->care.missing.segment != 0) {
-        return false;
+    if (disk->care.missing.is_searching) {
+        return;
     }
-    disk->care.missing = (struct missing_files){ .segment = number, .is_searching = true };
-    return true;
+    const struct index_key key = index_key_segment(MISSING_MARKER_SEGMENT);
+    struct enc value = ENC_INIT;
+    index_segment_encode(&value, &(struct index_segment){ .kind = SEGMENT_DATA, .live_count = 1 });
+    disk->kv->vt->batch_put(disk->log.batch, index_key_slice(&key), enc_slice(&value));
+    enc_free(&value);
+    disk->care.missing = (struct missing_files){ .is_searching = true };
 }
 
 static bool entry_lacks_a_file(const struct node_disk *disk, const struct index_entry *entry)
@@ -41,36 +44,30 @@ bool missing_hides(struct node_disk *disk, struct slice key, struct slice value)
     return is_lost;
 }
 
-struct row_removal {
-    struct log_op log;
-    uint64_t segment;
-};
-
 static void removal_note(struct log_op *log, struct kv_batch *batch)
 {
-    const struct index_key key = index_key_segment(container_of(log, struct row_removal, log)->segment);
+    const struct index_key key = index_key_segment(MISSING_MARKER_SEGMENT);
     log->disk->kv->vt->batch_delete(batch, index_key_slice(&key));
 }
 
 static void removal_done(struct log_op *log, enum errc rc, struct error *e)
 {
-    (void)rc; /* if the row stays, the next start searches again */
+    (void)rc; /* if the marker stays, the next start searches again */
     (void)e;
     struct node_disk *disk = log->disk;
-    mem_free(container_of(log, struct row_removal, log));
+    mem_free(log);
     atomic_fetch_sub(&disk->pending, 1);
 }
 
 static void missing_forget(struct node_disk *disk)
 {
-    struct row_removal *removal = mem_zalloc(sizeof(*removal));
-    removal->segment = disk->care.missing.segment;
-    removal->log.kind = LOG_NOTE;
-    removal->log.note = removal_note;
-    removal->log.done = removal_done;
-    disk->care.missing = (struct missing_files){ .segment = 0 };
+    struct log_op *removal = mem_zalloc(sizeof(*removal));
+    removal->kind = LOG_NOTE;
+    removal->note = removal_note;
+    removal->done = removal_done;
+    disk->care.missing.is_searching = false;
     atomic_fetch_add(&disk->pending, 1);
-    log_submit(disk, &removal->log);
+    log_submit(disk, removal);
 }
 
 enum search_result { SEARCH_GOES_ON, SEARCH_FOUND_ONE, SEARCH_FOUND_NONE };

@@ -586,9 +586,13 @@ static enum errc list_names(struct node_op *op, struct error *e)
     struct kv_iterator *it = vt->iterate(op->disk->kv, index_key_slice(&from), index_key_slice(&end));
     unsigned call = watch_begin(&op->disk->watch); /* a page of names, at most LIST_LIMIT_MAX */
     vt->iterator_seek(it, index_key_slice(&from));
-    for (; vt->iterator_valid(it) && reply.count < limit; vt->iterator_next(it)) {
+    for (uint64_t rows = 1; vt->iterator_valid(it) && reply.count < limit; rows++, vt->iterator_next(it)) {
+        if (rows % LIST_LIMIT_MAX == 0) { /* any number of rows may be hidden, and that is no hang */
+            watch_end(&op->disk->watch, call);
+            call = watch_begin(&op->disk->watch);
+        }
         struct slice key = vt->iterator_key(it);
-        if (key.len == 1 + SHARD_NAME_BYTES && !missing_hides(op->disk, key, vt->iterator_value(it))) {
+        if (key.len == 1 + SHARD_NAME_BYTES && (message->includes_lost || !missing_hides(op->disk, key, vt->iterator_value(it)))) {
             enc_raw(&names, key.data + 1, SHARD_NAME_BYTES);
             reply.count++;
         }

@@ -214,8 +214,9 @@ static void index_load_segment(struct node_disk *disk, struct slice key, const s
     uint64_t number = load_be64(key.data + 1);
     struct segment *segment = segments_find(disk->segments, number);
     if (segment == NULL) {
-        if (!missing_segment_note(disk, number, stats)) {
-            disk->kv->vt->batch_delete(disk->log.batch, key); /* its file is gone */
+        disk->kv->vt->batch_delete(disk->log.batch, key); /* its file is gone */
+        if (stats->live_count > 0) {
+            missing_segment_note(disk); /* the marker is the first row, and this puts it back */
         }
         return;
     }
@@ -372,6 +373,9 @@ static enum errc replay_record(struct replay *r, const struct record *record, st
     /* The segment of a freed shard may be gone, with the highest number of all, and the index not know that it ever was. */
     if (record->header.type == RECORD_COMMIT && record->header.data_segment >= atomic_load(&r->disk->segments->next)) {
         atomic_store(&r->disk->segments->next, record->header.data_segment + 1);
+    }
+    if (record->header.type == RECORD_COMMIT && segments_find(r->disk->segments, record->header.data_segment) == NULL) {
+        missing_segment_note(r->disk);
     }
     if (record->header.type == RECORD_FREE && record->header.source_segment != 0) {
         return replay_copied_tombstones(r, record, e);

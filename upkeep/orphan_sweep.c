@@ -314,7 +314,9 @@ static void list_ask(struct orphan_sweep *sweep)
     struct rpc_channel *channel;
     uint16_t method = sweep->opens ? RPC_NODE_SHARD_OPENS : RPC_NODE_SHARD_LIST;
     struct shard_call *call = call_new(sweep, method, list_done, &channel);
-    struct node_shard_list message = { call->disk, sweep->from, session_first_id(run_now(sweep)->range.end), LIST_LIMIT };
+    /* An orphan without its file must be freed too, or its disk would be in doubt at every start. */
+    const bool includes_lost = !sweep->opens && sweep->config.lists_lost != NULL && sweep->config.lists_lost(sweep->config.may_data);
+    struct node_shard_list message = { call->disk, sweep->from, session_first_id(run_now(sweep)->range.end), LIST_LIMIT, includes_lost };
     node_shard_list_encode(&call->head, &message);
     shard_call_start(call, channel);
 }

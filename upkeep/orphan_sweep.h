@@ -21,7 +21,8 @@ struct orphan_sweep_config {
     struct node_id node;           /* this process's */
     bool (*may)(void *data);       /* asked before a pass: false: not this process's to do now. NULL: always */
     bool (*stores_marks)(void *data); /* whether the metadata may keep which sessions are swept. NULL: never */
-    void *may_data;                   /* for both */
+    bool (*lists_lost)(void *data);   /* whether storage nodes can list the shards whose file is missing. NULL: never */
+    void *may_data;                   /* for all three */
     bool only_leftovers;              /* for a gateway, which leaves all other sessions and all second attempts to the leader */
     uint32_t interval_ms;          /* between passes; 0: 30 s, and up to 10 minutes while a disk is away */
 };

@@ -183,11 +183,32 @@ static FIELDS(node_shard_stat_reply,
 static FIELDS(node_shard_free,
     RAW(node_shard_free, disk.bytes),
     PACKED(node_shard_free, count, names, NODE_FREE_MAX, NAME_BYTES));
+#define LIST_INCLUDES_LOST 1u
+
+static void list_options_encode(struct enc *enc, const void *in)
+{
+    if (((const struct node_shard_list *)in)->includes_lost) {
+        enc_u32(enc, LIST_INCLUDES_LOST);
+    }
+}
+
+static void list_options_decode(struct dec *dec, void *ret)
+{
+    if (dec_left(dec) > 0) {
+        ((struct node_shard_list *)ret)->includes_lost = true;
+        const uint32_t options = dec_u32(dec);
+        dec->failed |= options != LIST_INCLUDES_LOST;
+    }
+}
+
+static const struct fields list_options_fields = { .encode = list_options_encode, .decode = list_options_decode };
+
 static FIELDS(node_shard_list,
     RAW(node_shard_list, disk.bytes),
     RAW(node_shard_list, first.bytes),
     RAW(node_shard_list, end.bytes),
-    UINT(node_shard_list, limit));
+    UINT(node_shard_list, limit),
+    SAME(list_options));
 static FIELDS(node_shard_list_reply,
     PACKED(node_shard_list_reply, count, names, UINT32_MAX, NAME_BYTES),
     BOOL(node_shard_list_reply, more));

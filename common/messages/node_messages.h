@@ -108,6 +108,7 @@ struct node_shard_list {
     struct extent_id first;
     struct extent_id end;      /* zero: no bound */
     uint32_t limit;
+    bool includes_lost; /* those whose file is missing. Only in a cluster of LEVEL_LOST_SHARDS */
 };
 struct node_shard_list_reply {
     uint32_t count;

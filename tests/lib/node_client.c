@@ -313,11 +313,11 @@ enum errc node_client_name(struct node_client *client, uint16_t method, uint64_t
     return client_send(client, method, &head, NULL);
 }
 
-static uint32_t client_list(struct node_client *client, uint16_t method)
+static uint32_t client_list(struct node_client *client, uint16_t method, bool includes_lost)
 {
     struct rpc_call *call = mem_zalloc(sizeof(*call));
     struct enc head = ENC_INIT;
-    struct node_shard_list message = { .disk = client->disk, .limit = 10000 };
+    struct node_shard_list message = { .disk = client->disk, .limit = 10000, .includes_lost = includes_lost };
     struct node_shard_list_reply reply = { .count = 0 };
     node_shard_list_encode(&head, &message);
     call->method = method;
@@ -334,12 +334,17 @@ static uint32_t client_list(struct node_client *client, uint16_t method)
 
 uint32_t node_client_list(struct node_client *client)
 {
-    return client_list(client, RPC_NODE_SHARD_LIST);
+    return client_list(client, RPC_NODE_SHARD_LIST, false);
+}
+
+uint32_t node_client_list_with_lost(struct node_client *client)
+{
+    return client_list(client, RPC_NODE_SHARD_LIST, true);
 }
 
 uint32_t node_client_opens(struct node_client *client)
 {
-    return client_list(client, RPC_NODE_SHARD_OPENS);
+    return client_list(client, RPC_NODE_SHARD_OPENS, false);
 }
 
 struct node_disk_status_entry node_client_status(struct node_client *client)

@@ -123,6 +123,33 @@ def thousands_of_missing_shards_are_rebuilt_on_a_cluster(_world):
         check_missing_files_are_rebuilt(cluster, start_without_waiting_for_health, lambda: cluster.running[cluster.names[1]].kill())
 
 
+def orphans_in_missing_files_are_freed(world):
+    """Otherwise their disk would be in doubt at every start. They come from a copy that is older than their deletion."""
+    server = Single(world, "server", 3).up()
+    ok(server.s3().request("PUT", "/probe"))
+    put(server, range(4))
+    disk = next(row["id"] for row in server.ask("disk", "list")["disks"] if row["path"] == str(server.disks[0]))
+    segment = next(row["segment"] for row in server.ask("explain", "probe", "0")["extents"][0]["shards"] if row["disk"] == disk)
+    stop(server)
+    copy = shutil.copytree(server.disks[0], world.folder / "copy")
+    server.up()
+    for number in range(4):
+        equal(server.s3().delete("probe", str(number)).status, 204, "DeleteObject")
+    server.up()
+    until("their shards are freed", lambda: server.ask("status")["gc_items"] == 0, pause_seconds=1)
+    stop(server)
+    for folder in ("segments", "index"):
+        shutil.rmtree(server.disks[0] / folder)
+        (copy / folder).rename(server.disks[0] / folder)
+    (server.disks[0] / f"segments/{segment:016x}.seg").unlink()
+    server.up()
+
+    def shard_count():
+        return next(row["shards"] for row in server.ask("disk", "list")["disks"] if row["id"] == disk)
+    until("the disk is in doubt", lambda: "disk_in_doubt" in server.log())
+    until(lambda: f"the orphans are freed: {server.ask('disk', 'list')}", lambda: shard_count() == 0, pause_seconds=1)
+
+
 def count_logged_damage(log):
     lines = re.findall(r"event=shard_corrupt.*", log)
     return len(lines) + sum(map(int, re.findall(r"suppressed=(\d+)", "\n".join(lines))))
@@ -254,8 +281,8 @@ def a_node_serves_256_directories(world):
 
 CASES = (a_disk_with_300000_segments_opens_few, segments_that_were_damaged_during_a_stop_are_repaired,
          thousands_of_missing_shards_are_rebuilt_on_a_server, thousands_of_missing_shards_are_rebuilt_on_a_cluster,
-         one_scrub_has_thousands_of_damaged_shards_rebuilt, a_node_goes_back_to_the_release, an_overdue_scrub_is_reported,
-         a_released_voter_hears_a_node_with_an_overdue_scrub, two_loops_share_a_gateways_traffic,
+         orphans_in_missing_files_are_freed, one_scrub_has_thousands_of_damaged_shards_rebuilt, a_node_goes_back_to_the_release,
+         an_overdue_scrub_is_reported, a_released_voter_hears_a_node_with_an_overdue_scrub, two_loops_share_a_gateways_traffic,
          loops_follow_the_usable_cores, writes_succeed_right_after_a_node_with_many_disks_dies, a_node_serves_256_directories)
 
 if __name__ == "__main__":

@@ -160,6 +160,12 @@ static bool stores_marks(void *data)
     return server->voter != NULL && voter_level(server->voter) >= LEVEL_LARGE;
 }
 
+static bool lists_lost(void *data)
+{
+    const struct server *server = data;
+    return server->voter != NULL && voter_level(server->voter) >= LEVEL_LOST_SHARDS;
+}
+
 /* Gateways and voters of level 1 do not know of packed extents. */
 static bool packs(void *data)
 {
@@ -228,6 +234,7 @@ static void workers_start(struct task *task)
                                                .node = server->node_id,
                                                .may = server->voter != NULL ? leads : NULL,
                                                .stores_marks = stores_marks,
+                                               .lists_lost = lists_lost,
                                                .only_leftovers = server->voter == NULL,
                                                .may_data = server };
     const struct packer_config packer = {

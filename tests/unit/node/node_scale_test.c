@@ -296,7 +296,7 @@ static void a_pass_does_not_end_while_its_reports_are_refused(void **state)
     assert_int_equal(atomic_load(&f.client.corrupt_count), 3);
 }
 
-static void a_rebuilt_index_does_not_list_the_shard_of_a_missing_file(void **state)
+static void the_log_alone_shows_that_a_file_is_missing(void **state)
 {
     (void)state;
     char path[PATH_BYTES];
@@ -305,8 +305,18 @@ static void a_rebuilt_index_does_not_list_the_shard_of_a_missing_file(void **sta
     assert_int_equal(unlink(path_of(3, path)), 0);
     (void)snprintf(path, sizeof(path), "%s/index", f.dir);
     assert_int_equal(kv_factory_rocksdb()->destroy(kv_factory_rocksdb(), path, NULL), ERRC_OK);
+    f.options.scrub_period_ms = 86400000;
+    struct node_scrub_view view;
+    for (unsigned starts = 0; starts < 2; starts++) { /* the second start replays nothing */
+        start();
+        assert_int_equal(node_client_list(&f.client), 3);
+        assert_int_equal(node_client_list_with_lost(&f.client), 4);
+        assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
+        WAIT_UNTIL(node_scrub_view(f.client.node, f.client.disk, &view) == ERRC_OK && view.pass_wall_ms != 0 && view.damaged > 0);
+        assert_int_equal(view.damaged, starts == 0 ? 2 : 1); /* the missing file, and its shard in the first pass */
+        node_fixture_stop(&f);
+    }
     start();
-    assert_int_equal(node_client_list(&f.client), 3);
 }
 
 static void row_mark(uint64_t number, struct index_segment *row)
@@ -360,7 +370,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_scrub_finds_missing_and_damaged_segments, setup, teardown),
         cmocka_unit_test_setup_teardown(each_start_reports_a_missing_segment_without_a_pass, setup, teardown),
         cmocka_unit_test_setup_teardown(a_pass_does_not_end_while_its_reports_are_refused, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_rebuilt_index_does_not_list_the_shard_of_a_missing_file, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_log_alone_shows_that_a_file_is_missing, setup, teardown),
         cmocka_unit_test_setup_teardown(a_file_in_the_place_of_another_is_not_punched, setup, teardown),
         cmocka_unit_test_setup_teardown(data_segments_grow_larger_than_log_segments, setup, teardown),
     };
