@@ -32,13 +32,20 @@ enum errc server_step_cache(struct server *server, struct error *e)
     return ERRC_OK;
 }
 
+void server_cache_watch_stop(struct server *server)
+{
+    if (server->s3.edge_watch != NULL) {
+        edge_watch_stop(server->s3.edge_watch);
+        server->s3.edge_watch = NULL;
+    }
+}
+
 void server_cache_end(struct server *server)
 {
     if (server->s3.edge_cache != NULL) {
         edge_cache_stop(server->s3.edge_cache);
     }
     if (server->s3.edge_answers != NULL) {
-        edge_watch_stop(server->s3.edge_watch);
         edge_answers_destroy(server->s3.edge_answers);
     }
 }

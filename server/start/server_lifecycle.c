@@ -595,6 +595,8 @@ static void stop_services(struct server *server, struct stop_watch *watch)
     struct server_background *background = atomic_exchange(&server->background, NULL);
     stop_watch_step(watch, "a look at the free space");
     space_watch_stop(server->space);
+    stop_watch_step(watch, "the check of cached buckets");
+    server_cache_watch_stop(server);
     stop_watch_step(watch, "jobs");
     server_jobs_stop(atomic_exchange(&server->jobs, NULL));
     stop_watch_step(watch, "the delivery of events");

@@ -26,6 +26,7 @@ MUST_CHECK enum errc server_step_own_links(struct server *server, struct error *
 MUST_CHECK enum errc server_step_gateway(struct server *server, struct error *e);
 /* edge_start.c: after the session. Its end: before S3's loops are destroyed, and the rest after them. */
 MUST_CHECK enum errc server_step_cache(struct server *server, struct error *e);
+void server_cache_watch_stop(struct server *server); /* it asks the voters, so before the links to them end */
 void server_cache_end(struct server *server);
 void server_cache_free(struct server *server);
 /* default_make.c: buckets and users that CAIRN_DEFAULT_BUCKETS and CAIRN_DEFAULT_USERS name, where there are none. */
