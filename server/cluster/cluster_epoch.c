@@ -9,9 +9,17 @@
 #include "server/cluster/history_witness.h"
 #include "server/cluster/process_files.h"
 
+bool cluster_epoch_is_supervised(const struct server *server)
+{
+    return server->options.supervision != NULL && server->options.command != SERVER_METADATA;
+}
+
 void cluster_epoch_follow(struct server *server, uint64_t epoch)
 {
-    if (server->options.command == SERVER_METADATA || epoch > INT64_MAX || !rpc_epoch_raise(epoch)) {
+    if (server->options.command == SERVER_METADATA || cluster_epoch_is_supervised(server)) {
+        return;
+    }
+    if (epoch > INT64_MAX || !rpc_epoch_raise(epoch)) {
         return;
     }
     LOG_WARN(log_event("metadata_restored"), log_u64("epoch", epoch));

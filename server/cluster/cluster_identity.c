@@ -14,6 +14,7 @@
 #include "common/rpc/rpc_frame.h"
 #include "common/rpc/rpc_schema.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/cluster_epoch.h"
 #include "server/cluster/keys/cluster_renew.h"
 #include "server/cluster/keys/key_keeper.h"
 #include "server/cluster/keys/process_keys.h"
@@ -228,7 +229,9 @@ static enum errc join_ask(struct server *server, struct tls_context *tls, const 
     } else if (cluster_join_reply_decode(enc_slice(&call.reply), &reply) != ERRC_OK) {
         rc = error_set(e, ERRC_CORRUPT, "joining at %s: the answer is malformed", address);
     } else {
-        (void)rpc_epoch_raise(atomic_load(&epoch));
+        if (!cluster_epoch_is_supervised(server)) {
+            (void)rpc_epoch_raise(atomic_load(&epoch));
+        }
         server->cluster->identity.epoch = rpc_epoch();
         rc = join_write(server, &reply, e);
     }

@@ -606,7 +606,9 @@ bool voter_folders_tend(struct server *server)
     bool has_left_one = false, is_changing = false; /* one at a time, because a generation needs half of the last one's folders */
     FOR_EACH_OF (folder, folders->of, status->is_read_only ? 0 : folders->count) {
         if (folder->state == FOLDER_OFFERED && disk_id_is_zero(folder->id)) {
+            (void)pthread_mutex_lock(&folders->write_lock);
             state_set(folders, folder, FOLDER_OFFERED, cluster_voter_dir(server).disk); /* it has joined since the start */
+            (void)pthread_mutex_unlock(&folders->write_lock);
         }
         has_left_one |= folder_tend(server, folder, status, !has_left_one);
         is_changing |= folder->state == FOLDER_OFFERED;

@@ -1,6 +1,7 @@
 #!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
 """`cairn recovery restore` and `rehearse`, from the backup on the data disks."""
 import random
+import re
 import shutil
 import time
 
@@ -199,16 +200,21 @@ def a_mistaken_rebuild_does_not_roll_the_others_back(world):
     cluster.run("recovery", "export", cluster.recovery_file)
     cluster.back_up()
     ok(cluster.s3().put("probe", "later", b"x"))
-    first, _, mistaken = cluster.nodes
+    first, second, mistaken = cluster.nodes
     shutil.rmtree(mistaken.kill().data)
     cluster.rebuild(mistaken, "--recovery-file", cluster.recovery_file, "--name", mistaken.name,
                     "--listen", f"{mistaken.host}:{cluster.ports[0] + VOTER_PORT_DISTANCE}")
     mistaken.start()
     until("it runs that voter", lambda: "metadata_restored" in mistaken.log())
-    first.kill().start()
+    first.kill()
+    until("the gateway without a leader has called that voter",
+          lambda: re.search(r"(the metadata was restored, and the gateway|event=metadata_restored).*process=gateway", second.log()))
+    first.start()
     until("the conflict is reported", lambda: "it has restored the metadata" in first.log())
-    first.ready()
-    ok(cluster.s3().get("probe", "later"))
+    for machine in (first, second):
+        true("metadata_restored" not in machine.log(), f"{machine.name} has followed the mistaken voter")
+        cluster.gateways = [machine.ready()]
+        ok(cluster.s3().get("probe", "later"))
 
 
 if __name__ == "__main__":
