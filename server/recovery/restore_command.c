@@ -270,7 +270,7 @@ static void outcome_print(const struct restore *restore)
     if (unfenced_count == 0) {
         (void)printf("Every storage node and gateway now refuses the former voters.\n");
     } else {
-        (void)printf("These accept a former voter until they reach the new one, so keep the former voters from starting.\n");
+        (void)printf("These accept a former voter until they learn of the restore, so keep the former voters from starting.\n");
     }
     if (restore->machine == NULL) {
         (void)printf("Start the voter:  cairn metadata --data %s --listen %s\n"
