@@ -105,12 +105,6 @@ def two_upgrades_end_like_a_fresh_store(world):
         check_all(server, bucket, sizes)
 
 
-def has_only_headers_to_spare(store):
-    """Orphans count as headers. The true headers grow with what the model has written, which is more in a slow run."""
-    parts = parts_of(settled_space(store))
-    return parts["shard_headers"] < max(2 * MIB, 0.06 * parts["parity"])
-
-
 def upgrade_under_load(store, scheme, interrupt):
     """The model has versions, locks, clones and every kind of encryption."""
     seed = random.randrange(1 << 32)
@@ -133,7 +127,7 @@ def upgrade_under_load(store, scheme, interrupt):
     model.check()
     check_all(store, "bulk", bulk)
     until(lambda: f"interrupted writes have left nothing: {store.run('space').stdout}",
-          lambda: has_only_headers_to_spare(store), pause_seconds=1)
+          lambda: parts_of(settled_space(store))["shard_headers"] < 2 * MIB, pause_seconds=1)
     store.insist("fsck")
 
 
