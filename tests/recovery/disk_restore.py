@@ -197,10 +197,11 @@ def a_machine_returns_with_a_former_voter(world):
 
 def a_mistaken_rebuild_does_not_roll_the_others_back(world):
     cluster = MachineCluster(world, "c", 0)
+    cluster.join_nodes(1)
     cluster.run("recovery", "export", cluster.recovery_file)
     cluster.back_up()
     ok(cluster.s3().put("probe", "later", b"x"))
-    first, second, mistaken = cluster.nodes
+    first, second, mistaken, without_voter = cluster.nodes
     shutil.rmtree(mistaken.kill().data)
     cluster.rebuild(mistaken, "--recovery-file", cluster.recovery_file, "--name", mistaken.name,
                     "--listen", f"{mistaken.host}:{cluster.ports[0] + VOTER_PORT_DISTANCE}")
@@ -209,9 +210,10 @@ def a_mistaken_rebuild_does_not_roll_the_others_back(world):
     first.kill()
     until("the gateway without a leader has called that voter",
           lambda: re.search(r"(the metadata was restored, and the gateway|event=metadata_restored).*process=gateway", second.log()))
+    until("the machine without a voter has noticed", lambda: re.search("metadata_restored|no leader.*it has restored", without_voter.log()))
     first.start()
     until("the conflict is reported", lambda: "it has restored the metadata" in first.log())
-    for machine in (first, second):
+    for machine in (first, second, without_voter):
         true("metadata_restored" not in machine.log(), f"{machine.name} has followed the mistaken voter")
         cluster.gateways = [machine.ready()]
         ok(cluster.s3().get("probe", "later"))

@@ -43,10 +43,10 @@ static bool is_unknown(const struct round *round, const struct dir_facts *dir)
     return own_voter_is_unknown_in(&round->state->record, dir);
 }
 
-bool own_voter_is_known_to_lack_metadata(const struct round *round)
+bool own_voter_is_known_to_lack_metadata(const struct machine_facts *facts, const struct round_state *state)
 {
-    FOR_EACH_OF (dir, round->facts->dirs, round->facts->dir_count) {
-        if (is_unknown(round, dir) || (dir->voter.state == COPY_WHOLE && dir->voter.has_metadata)) {
+    FOR_EACH_OF (dir, facts->dirs, facts->dir_count) {
+        if (own_voter_is_unknown_in(&state->record, dir) || (dir->voter.state == COPY_WHOLE && dir->voter.has_metadata)) {
             return false;
         }
     }
