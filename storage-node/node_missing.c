@@ -7,6 +7,7 @@
  */
 #include "storage-node/node_disk.h"
 
+#include "common/base/backup_extent.h"
 #include "common/base/mem.h"
 
 #define SEARCH_ROWS 4096 /* of one step; repair waits for the same executor */
@@ -79,9 +80,14 @@ static enum search_result rows_search(struct node_disk *disk, struct kv_iterator
         if (rows >= SEARCH_ROWS && shard_name_from_key(vt->iterator_key(it), &disk->care.missing.next)) {
             return SEARCH_GOES_ON;
         }
-        if (missing_hides(disk, vt->iterator_key(it), vt->iterator_value(it))) {
+        if (!missing_hides(disk, vt->iterator_key(it), vt->iterator_value(it))) {
+            continue;
+        }
+        struct shard_name name;
+        if (!shard_name_from_key(vt->iterator_key(it), &name) || !extent_id_is_backup(name.extent)) {
             return SEARCH_FOUND_ONE;
         }
+        disk_report_corrupt(disk, name.extent, name.index); /* fsck does not know the backup's shards, so it would never free them */
     }
     return SEARCH_FOUND_NONE;
 }

@@ -1,6 +1,7 @@
 #include "tests/lib/node_client.h"
 
 #include "common/base/assert.h"
+#include "common/base/backup_extent.h"
 #include "common/base/bytes.h"
 #include "common/base/crc32c.h"
 #include "common/base/list.h"
@@ -32,11 +33,11 @@ static bool on_corrupt(void *data, struct disk_id disk, struct extent_id extent,
 {
     struct node_client *client = data;
     (void)disk;
-    (void)extent;
     (void)index;
     const unsigned limit = atomic_load(&client->corrupt_max);
     const bool is_accepted = limit == 0 || atomic_load(&client->corrupt_count) < limit;
     atomic_fetch_add(is_accepted ? &client->corrupt_count : &client->refused_count, 1);
+    atomic_fetch_add(&client->unnamed_count, is_accepted && extent_id_is_zero(extent));
     return is_accepted;
 }
 
@@ -90,6 +91,9 @@ struct extent_id test_extent(uint64_t id)
     struct extent_id extent;
     store_be64(extent.bytes, 7);
     store_be64(extent.bytes + 8, id);
+    if ((id & TEST_BACKUP_ID) != 0) {
+        extent.bytes[0] = BACKUP_EXTENT_FIRST.bytes[0];
+    }
     return extent;
 }
 

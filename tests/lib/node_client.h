@@ -21,6 +21,7 @@ struct node_client {
     void *wait_data;
     atomic_int state;              /* last told by on_disk_state; 0: nothing yet */
     atomic_uint corrupt_count;     /* on_corrupt */
+    atomic_uint unnamed_count;     /* of those, reports without a shard */
     atomic_uint corrupt_max;       /* further reports are refused; 0: none is */
     atomic_uint refused_count;
     char reason[256];
@@ -41,6 +42,7 @@ enum disk_state node_client_wait_state(struct node_client *client);
 
 struct shard_header test_shard_header(const struct node_client *client, const struct test_shard *shard);
 void test_shard_fill(const struct test_shard *shard, uint8_t *bytes);
+#define TEST_BACKUP_ID (1ull << 63) /* in an id: the shard belongs to the metadata backup */
 struct extent_id test_extent(uint64_t id);
 
 /* Sends a message and waits for the answer; the caller releases the call. */

@@ -319,6 +319,24 @@ static void the_log_alone_shows_that_a_file_is_missing(void **state)
     start();
 }
 
+static void a_backup_shard_in_a_missing_file_is_reported_by_name(void **state)
+{
+    (void)state;
+    char path[PATH_BYTES];
+    write_shards(TEST_BACKUP_ID + 1, TEST_BACKUP_ID + 4);
+    assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
+    WAIT_UNTIL(node_client_status(&f.client).scrub_age_ms != UINT64_MAX);
+    node_fixture_stop(&f);
+    assert_int_equal(unlink(path_of(3, path)), 0);
+    f.options.scrub_period_ms = 86400000;
+    start();
+    assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
+    WAIT_UNTIL(atomic_load(&f.client.corrupt_count) > 0);
+    node_fixture_stop(&f);
+    assert_int_equal(atomic_load(&f.client.unnamed_count), 0);
+    start();
+}
+
 static void row_mark(uint64_t number, struct index_segment *row)
 {
     (void)number;
@@ -371,6 +389,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_start_reports_a_missing_segment_without_a_pass, setup, teardown),
         cmocka_unit_test_setup_teardown(a_pass_does_not_end_while_its_reports_are_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(the_log_alone_shows_that_a_file_is_missing, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_backup_shard_in_a_missing_file_is_reported_by_name, setup, teardown),
         cmocka_unit_test_setup_teardown(a_file_in_the_place_of_another_is_not_punched, setup, teardown),
         cmocka_unit_test_setup_teardown(data_segments_grow_larger_than_log_segments, setup, teardown),
     };
