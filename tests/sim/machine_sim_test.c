@@ -28,6 +28,7 @@
 #define OBJECTS       24
 #define GATEWAYS      3
 #define MIB           (1U << 20)
+#define LONG_BYTES    (12 * MIB) /* more than an upload keeps in memory, so that it cannot begin again */
 #define WAIT_MS_MAX   600000
 
 struct layout {
@@ -285,7 +286,7 @@ static void repair_watch(void)
 
 static void seed_run(uint64_t seed)
 {
-    static const unsigned sizes[] = { 16000, 48000, 400000, 400000, 5 * MIB };
+    static const unsigned sizes[] = { 16000, 48000, 400000, 400000, 5 * MIB, LONG_BYTES };
     world_open(seed, &layouts[seed % (sizeof(layouts) / sizeof(layouts[0]))]);
     while (w.count < OBJECTS) {
         put_start(below(GATEWAYS), sizes[below(sizeof(sizes) / sizeof(sizes[0]))]);
@@ -333,6 +334,24 @@ static void an_upload_outlives_a_machine_at_any_moment(void **state)
         run_ms(5000);
     }
     assert_int_equal(w.acknowledged, w.count);
+    each_machine_lose();
+    cluster_sim_close(&w.cluster);
+}
+
+static void a_long_upload_that_loses_a_machine_is_copied(void **state)
+{
+    (void)state;
+    world_open(1, &layouts[0]);
+    put_start(0, LONG_BYTES);
+    while (net_sim_carried(w.cluster.net, w.cluster.node_hosts[2]) < LONG_BYTES / 2 - MIB) {
+        run_ms(10);
+    }
+    cluster_sim_node_crash(&w.cluster, 2);
+    clients_await();
+    assert_int_equal(w.acknowledged, 1);
+    assert_int_equal(atomic_load(&w.cluster.gateways[0]->store.extents_degraded), 2); /* the original, and its narrower copy */
+    heal();
+    run_ms(5000);
     each_machine_lose();
     cluster_sim_close(&w.cluster);
 }
@@ -388,6 +407,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(acknowledged_writes_survive_a_machine),
         cmocka_unit_test(an_upload_outlives_a_machine_at_any_moment),
+        cmocka_unit_test(a_long_upload_that_loses_a_machine_is_copied),
         cmocka_unit_test(a_saturated_gateway_is_slow_and_blames_no_node),
         cmocka_unit_test(a_slow_node_is_avoided_until_a_probe_is_quick),
     };
