@@ -165,7 +165,7 @@ struct admission {                   /* care executor */
 
 struct punch;
 struct missing_files {
-    bool is_searching;
+    bool is_searching, has_reported;
     struct shard_name next; /* where the search continues */
 };
 

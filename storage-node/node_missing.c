@@ -3,6 +3,7 @@
  *
  * After a crash, the index may also name a file that was rightly deleted. So the index is searched for a shard that lacks its file. If
  * there is one, the disk reports damage without a name, and the leader runs fsck until all are rebuilt (server/fsck/disk_logs.h).
+ * Shards of the metadata backup are unknown to fsck, so each is reported by name.
  * A marker stays in the index until a search has found nothing, so that a restart does not forget them.
  */
 #include "storage-node/node_disk.h"
@@ -87,7 +88,8 @@ static enum search_result rows_search(struct node_disk *disk, struct kv_iterator
         if (!shard_name_from_key(vt->iterator_key(it), &name) || !extent_id_is_backup(name.extent)) {
             return SEARCH_FOUND_ONE;
         }
-        disk_report_corrupt(disk, name.extent, name.index); /* fsck does not know the backup's shards, so it would never free them */
+        disk->care.missing.has_reported = true;
+        disk_report_corrupt(disk, name.extent, name.index);
     }
     return SEARCH_FOUND_NONE;
 }
@@ -108,8 +110,11 @@ enum errc missing_search_step(struct node_disk *disk)
         return disk_fault(disk, rc, &e, FAULT_INDEX);
     }
     if (result == SEARCH_FOUND_ONE) {
-        disk->care.missing.is_searching = false;
+        disk->care.missing.has_reported = true;
+        disk->care.missing.next = (struct shard_name){ .extent = BACKUP_EXTENT_FIRST }; /* they come last */
         disk_report_corrupt(disk, (struct extent_id){ { 0 } }, 0);
+    } else if (result == SEARCH_FOUND_NONE && disk->care.missing.has_reported) {
+        disk->care.missing.is_searching = false;
     } else if (result == SEARCH_FOUND_NONE) {
         missing_forget(disk);
     }

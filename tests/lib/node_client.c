@@ -36,8 +36,8 @@ static bool on_corrupt(void *data, struct disk_id disk, struct extent_id extent,
     (void)index;
     const unsigned limit = atomic_load(&client->corrupt_max);
     const bool is_accepted = limit == 0 || atomic_load(&client->corrupt_count) < limit;
-    atomic_fetch_add(is_accepted ? &client->corrupt_count : &client->refused_count, 1);
     atomic_fetch_add(&client->unnamed_count, is_accepted && extent_id_is_zero(extent));
+    atomic_fetch_add(is_accepted ? &client->corrupt_count : &client->refused_count, 1);
     return is_accepted;
 }
 

@@ -323,18 +323,21 @@ static void a_backup_shard_in_a_missing_file_is_reported_by_name(void **state)
 {
     (void)state;
     char path[PATH_BYTES];
-    write_shards(TEST_BACKUP_ID + 1, TEST_BACKUP_ID + 4);
+    write_shards(1, 2);
+    write_shards(TEST_BACKUP_ID + 1, TEST_BACKUP_ID + 2);
     assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
     WAIT_UNTIL(node_client_status(&f.client).scrub_age_ms != UINT64_MAX);
-    node_fixture_stop(&f);
-    assert_int_equal(unlink(path_of(3, path)), 0);
     f.options.scrub_period_ms = 86400000;
-    start();
-    assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
-    WAIT_UNTIL(atomic_load(&f.client.corrupt_count) > 0);
-    node_fixture_stop(&f);
-    assert_int_equal(atomic_load(&f.client.unnamed_count), 0);
-    start();
+    const unsigned segments[] = { 4, 2 }; /* that of the backup's first shard, and then that of an ordinary one */
+    for (unsigned lost = 0; lost < 2; lost++) {
+        node_fixture_stop(&f);
+        assert_int_equal(unlink(path_of(segments[lost], path)), 0);
+        atomic_store(&f.client.corrupt_count, 0);
+        start();
+        assert_int_equal(node_scrub_start(f.client.node, f.client.disk, 1u << 30), ERRC_OK);
+        WAIT_UNTIL(atomic_load(&f.client.corrupt_count) > lost);
+        assert_int_equal(atomic_load(&f.client.unnamed_count), lost);
+    }
 }
 
 static void row_mark(uint64_t number, struct index_segment *row)
