@@ -344,6 +344,7 @@ static void a_long_upload_that_loses_a_machine_is_copied(void **state)
     world_open(1, &layouts[0]);
     put_start(0, LONG_BYTES);
     while (net_sim_carried(w.cluster.net, w.cluster.node_hosts[2]) < LONG_BYTES / 2 - MIB) {
+        assert_int_equal(w.running, 1);
         run_ms(10);
     }
     cluster_sim_node_crash(&w.cluster, 2);
