@@ -132,7 +132,7 @@ static json_t *description_make(struct supervisor *supervisor)
     (void)json_object_set_new(
         answer, "metadata",
         own_voter_has_metadata(facts, state) ? json_sprintf("%s/" VOTER_FOLDER_NAME, facts->dirs[state->voter.dir].path) : json_string(""));
-    const bool lacks_metadata = own_voter_is_known_to_lack_metadata(facts, &supervisor->state);
+    const bool lacks_metadata = own_voter_is_known_to_lack_metadata(&(struct round){ facts, &supervisor->state, NULL, NULL });
     (void)json_object_set_new(answer, "may_have_metadata", json_boolean(!lacks_metadata));
     json_number_set(answer, "epoch", state->record.epoch);
     (void)json_object_set_new(answer, "dir_id",

@@ -227,6 +227,12 @@ bool machine_voter_archive(struct supervisor *supervisor, const struct dir_facts
     struct error e = ERROR_INIT;
     char name[sizeof(REMOVED_VOTER_NAME)];
     (void)snprintf(name, sizeof(name), "%s", folder);
+    const bool is_rebuilt = dir->voter.state == COPY_WHOLE && dir->voter.epoch > supervisor->state.record.epoch;
+    if (is_rebuilt && supervisor_is_news(supervisor, dir->path)) {
+        LOG_WARN(log_event("rebuilt_voter_refused"), log_text("path", dir->path),
+                 log_text("note", "the cluster still has a leader. To roll it back, stop all machines, move their folders 'voter' away, "
+                                  "and rebuild again"));
+    }
     if (dir_access_run(supervisor, dir, folder_archive, name, sizeof(name), &e) != ERRC_OK && supervisor_is_news(supervisor, e.text)) {
         LOG_WARN(log_event("voter_not_archived"), log_text("path", dir->path), log_error_of(&e));
     }

@@ -143,7 +143,6 @@ static void record_announce(struct supervisor *supervisor)
     supervisor->hello.epoch = record->epoch;
     supervisor->hello.is_forming = record->is_forming;
     supervisor->hello.lacks_voter = own_voter_is_missing(&supervisor->state);
-    supervisor->hello.lacks_metadata = own_voter_is_known_to_lack_metadata(&supervisor->facts, &supervisor->state);
     supervisor->hello.voter_needs = supervisor->facts.voter_needs[0] != '\0' ? supervisor->facts.voter_needs : NULL;
     supervisor_announce(supervisor);
 }

@@ -195,25 +195,70 @@ def a_machine_returns_with_a_former_voter(world):
     true((absent.data / "identity").read_text() != former, "it has a new voter")
 
 
-def a_mistaken_rebuild_does_not_roll_the_others_back(world):
-    cluster = MachineCluster(world, "c", 0)
-    cluster.join_nodes(1)
+def rebuild_third_voter(cluster):
+    """From a backup that lacks the object 'later'. The machine stays stopped."""
     cluster.run("recovery", "export", cluster.recovery_file)
     cluster.back_up()
     ok(cluster.s3().put("probe", "later", b"x"))
-    first, second, mistaken, without_voter = cluster.nodes
-    shutil.rmtree(mistaken.kill().data)
-    cluster.rebuild(mistaken, "--recovery-file", cluster.recovery_file, "--name", mistaken.name,
-                    "--listen", f"{mistaken.host}:{cluster.ports[0] + VOTER_PORT_DISTANCE}")
+    machine = cluster.nodes[2]
+    shutil.rmtree(machine.kill().data)
+    cluster.rebuild(machine, "--recovery-file", cluster.recovery_file, "--name", machine.name,
+                    "--listen", f"{machine.host}:{cluster.ports[0] + VOTER_PORT_DISTANCE}")
+    return machine
+
+
+def end_majority(cluster):
+    """Stops the first machine, while the third is stopped."""
+    first, second = cluster.nodes[:2]
+    until("the leader misses the third", lambda: any(row["state"] == "offline" for row in cluster.listing()))
+    before = len(second.log())
+    first.kill()
+    until("the leader is gone", lambda: "has no leader that this machine reaches" in second.log()[before:])
+
+
+def a_rebuilt_voter_is_refused_while_there_is_a_leader(world):
+    cluster = MachineCluster(world, "c", 0)
+    cluster.join_nodes(2)
+    mistaken = rebuild_third_voter(cluster)
+    until("the leader misses it", lambda: any(row["state"] == "offline" for row in cluster.listing()))
+    mistaken.start()
+    until("it decides", lambda: re.search("rebuilt_voter_refused|metadata_restored", mistaken.log()))
+    true("metadata_restored" not in mistaken.log(), "it runs that voter")
+    cluster.settle()
+    equal(len(list(mistaken.data.with_name("voter.forked").glob("*/metadata"))), 1, "archived voters")
+    for machine in cluster.nodes:
+        machine.kill()
+    cluster.start_all()
+    for machine in cluster.nodes:
+        cluster.gateways = [machine.ready()]
+        ok(cluster.s3().get("probe", "later"))
+
+
+def machines_without_a_voter_follow_a_rebuild_and_outvote_a_survivor(world):
+    cluster = MachineCluster(world, "c", 0)
+    cluster.join_nodes(1)
+    rebuilt = rebuild_third_voter(cluster)
+    end_majority(cluster)
+    shutil.rmtree(cluster.nodes[0].data)
+    cluster.nodes[0].start()
+    rebuilt.start()
+    for machine in cluster.nodes:
+        until("it follows", lambda machine=machine: "metadata_restored" in machine.log())
+    cluster.await_disks()
+
+
+def a_mistaken_rebuild_does_not_roll_the_others_back(world):
+    cluster = MachineCluster(world, "c", 0)
+    first, second, _ = cluster.nodes
+    mistaken = rebuild_third_voter(cluster)
+    end_majority(cluster)
     mistaken.start()
     until("it runs that voter", lambda: "metadata_restored" in mistaken.log())
-    first.kill()
     until("the gateway without a leader has called that voter",
           lambda: re.search(r"(the metadata was restored, and the gateway|event=metadata_restored).*process=gateway", second.log()))
-    until("the machine without a voter has noticed", lambda: re.search("metadata_restored|no leader.*it has restored", without_voter.log()))
     first.start()
     until("the conflict is reported", lambda: "it has restored the metadata" in first.log())
-    for machine in (first, second, without_voter):
+    for machine in (first, second):
         true("metadata_restored" not in machine.log(), f"{machine.name} has followed the mistaken voter")
         cluster.gateways = [machine.ready()]
         ok(cluster.s3().get("probe", "later"))
@@ -223,4 +268,6 @@ if __name__ == "__main__":
     run_cases("disk_restore", [the_disks_restore_everything, a_second_restore_continues_the_first, bad_input_changes_nothing,
                                a_former_voter_is_refused, a_damaged_log_ends_the_restore, machines_restore_with_their_key_shares,
                                missing_data_disks_need_a_decision, a_replaced_machine_cannot_restore,
-                               a_machine_returns_with_a_former_voter, a_mistaken_rebuild_does_not_roll_the_others_back])
+                               a_machine_returns_with_a_former_voter, a_mistaken_rebuild_does_not_roll_the_others_back,
+                               a_rebuilt_voter_is_refused_while_there_is_a_leader,
+                               machines_without_a_voter_follow_a_rebuild_and_outvote_a_survivor])

@@ -43,10 +43,10 @@ static bool is_unknown(const struct round *round, const struct dir_facts *dir)
     return own_voter_is_unknown_in(&round->state->record, dir);
 }
 
-bool own_voter_is_known_to_lack_metadata(const struct machine_facts *facts, const struct round_state *state)
+bool own_voter_is_known_to_lack_metadata(const struct round *round)
 {
-    FOR_EACH_OF (dir, facts->dirs, facts->dir_count) {
-        if (own_voter_is_unknown_in(&state->record, dir) || (dir->voter.state == COPY_WHOLE && dir->voter.has_metadata)) {
+    FOR_EACH_OF (dir, round->facts->dirs, round->facts->dir_count) {
+        if (is_unknown(round, dir) || (dir->voter.state == COPY_WHOLE && dir->voter.has_metadata)) {
             return false;
         }
     }
@@ -71,6 +71,12 @@ static bool is_broken(const struct round *round)
 static bool is_obsolete(const struct round *round, const struct voter_copy *copy)
 {
     return copy->epoch < round->state->record.epoch || (round->view != NULL && view_process_with_id(round->view, copy->id) == NULL);
+}
+
+/* Somebody has rebuilt or recovered this copy, although the cluster has a leader. Its epoch would roll the other machines back. */
+static bool is_mistaken(const struct round *round, const struct voter_copy *copy)
+{
+    return round->view != NULL && copy->has_metadata && copy->epoch > round->state->record.epoch;
 }
 
 /* ---- where its data is ---- */
@@ -239,7 +245,8 @@ void own_voter_locate(struct round *round)
     if (found != NULL && !belongs_elsewhere(round, found->voter.id)) {
         *voter = (struct own_voter){ VOTER_MEMBER, (unsigned)(found - facts->dirs), found->voter.id };
     }
-    if (voter->stage == VOTER_MEMBER && own_voter_has_metadata(facts, round->state)) {
+    if (voter->stage == VOTER_MEMBER && own_voter_has_metadata(facts, round->state) &&
+        !is_mistaken(round, &facts->dirs[voter->dir].voter)) {
         round_epoch_learn(round, facts->dirs[voter->dir].voter.epoch);
     }
 }
@@ -276,14 +283,17 @@ static void former_copies_retire(struct round *round)
     struct own_voter *voter = &round->state->voter;
     FOR_EACH_OF (dir, round->facts->dirs, round->facts->dir_count) {
         const unsigned index = (unsigned)(dir - round->facts->dirs);
-        if (dir->voter.state != COPY_WHOLE || is_unknown(round, dir) || (voter->stage == VOTER_JOINING && index == voter->dir) ||
-            (!is_salvaged(round, &dir->voter) && !is_obsolete(round, &dir->voter) && !is_misplaced(round, &dir->voter))) {
+        if (dir->voter.state != COPY_WHOLE || is_unknown(round, dir) || (voter->stage == VOTER_JOINING && index == voter->dir)) {
+            continue;
+        }
+        const bool has_other_history = is_salvaged(round, &dir->voter) || is_mistaken(round, &dir->voter);
+        if (!has_other_history && !is_obsolete(round, &dir->voter) && !is_misplaced(round, &dir->voter)) {
             continue;
         }
         if (voter->stage == VOTER_MEMBER && node_id_equal(voter->id, dir->voter.id)) {
             voter_drop(round);
         }
-        const bool is_evidence = is_salvaged(round, &dir->voter) && !dir->voter.has_only_generation;
+        const bool is_evidence = has_other_history && !dir->voter.has_only_generation;
         round_add(round, (struct action){ is_evidence ? ACTION_ARCHIVE_VOTER : ACTION_SET_VOTER_ASIDE, .dir = index });
     }
 }

@@ -34,7 +34,7 @@ bool own_voter_is_unknown_in(const struct machine_record *record, const struct d
 /* The record names a voter whose data is not there. */
 bool own_voter_is_missing(const struct round_state *state);
 /* No directory has a voter's metadata, and none is unknown. */
-bool own_voter_is_known_to_lack_metadata(const struct machine_facts *facts, const struct round_state *state);
+bool own_voter_is_known_to_lack_metadata(const struct round *round);
 bool own_voter_has_metadata(const struct machine_facts *facts, const struct round_state *state);
 /* NULL: the machine has no voter that the view lists. */
 const struct view_process *own_voter_listed(const struct round *round);

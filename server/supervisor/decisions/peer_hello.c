@@ -28,10 +28,10 @@ json_t *peer_hello_json(const struct peer_hello *hello)
         (void)json_object_update_new(json, json_pack("{s:s,s:b}", "zone", hello->zone, "witness", hello->is_witness));
     }
     if (hello->stage == STAGE_MEMBER) {
-        (void)json_object_update_new(json, json_pack("{s:I,s:s,s:b,s:b,s:b,s:b,s:s*}", "epoch", (json_int_t)hello->epoch, "root_keys",
-                                                     hello->root_keys, "forming", hello->is_forming, "reaches_leader",
-                                                     hello->reaches_leader, "lacks_voter", hello->lacks_voter, "lacks_metadata",
-                                                     hello->lacks_metadata, "voter_needs", hello->voter_needs));
+        (void)json_object_update_new(json,
+                                     json_pack("{s:I,s:s,s:b,s:b,s:b,s:s*}", "epoch", (json_int_t)hello->epoch, "root_keys",
+                                               hello->root_keys, "forming", hello->is_forming, "reaches_leader", hello->reaches_leader,
+                                               "lacks_voter", hello->lacks_voter, "voter_needs", hello->voter_needs));
     }
     return json;
 }
@@ -57,19 +57,18 @@ static bool disks_parse(const json_t *disks, struct peer_hello *hello)
     return is_valid;
 }
 
-/* A member of 0.10.0 adds reaches_leader and lacks_voter only after its first round. Without them, it is not asked for anything. */
+/* A member of 0.10.0 adds the last two only after its first round. Without them, it is not asked for anything. */
 static bool membership_parse(json_t *json, struct peer_hello *hello)
 {
     json_int_t epoch = 0;
-    int is_forming = 0, reaches_leader = 0, lacks_voter = 0, lacks_metadata = 0;
-    const bool is_complete = json_unpack(json, "{s:I,s:s,s:b,s?b,s?b,s?b,s?s}", "epoch", &epoch, "root_keys", &hello->root_keys, "forming",
-                                         &is_forming, "reaches_leader", &reaches_leader, "lacks_voter", &lacks_voter, "lacks_metadata",
-                                         &lacks_metadata, "voter_needs", &hello->voter_needs) == 0;
+    int is_forming = 0, reaches_leader = 0, lacks_voter = 0;
+    const bool is_complete =
+        json_unpack(json, "{s:I,s:s,s:b,s?b,s?b,s?s}", "epoch", &epoch, "root_keys", &hello->root_keys, "forming", &is_forming,
+                    "reaches_leader", &reaches_leader, "lacks_voter", &lacks_voter, "voter_needs", &hello->voter_needs) == 0;
     hello->epoch = (uint64_t)epoch;
     hello->is_forming = is_forming;
     hello->reaches_leader = reaches_leader;
     hello->lacks_voter = lacks_voter;
-    hello->lacks_metadata = lacks_metadata;
     return is_complete && epoch >= 0;
 }
 

@@ -36,9 +36,7 @@ struct peer_hello {
     uint64_t epoch;
     const char *root_keys; /* a keyed fingerprint */
     const char *voter_needs; /* the disks without which its voter cannot start, as a sentence; NULL: none */
-    bool is_forming, reaches_leader;
-    bool lacks_voter;    /* it had one */
-    bool lacks_metadata; /* it is known to have no copy; 0.10.0 never says so */
+    bool is_forming, reaches_leader, lacks_voter;
 };
 
 struct peer_reply {

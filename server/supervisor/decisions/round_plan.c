@@ -28,23 +28,20 @@ static const struct view_machine *own_machine(const struct round *round)
 
 /* ---- without a leader ---- */
 
-/* It takes most of the machines that answer, so that one mistaken rebuild does not roll the cluster back. One is enough only if nobody
- * is left who could serve the metadata of this machine's epoch. */
+/* A voter gives way only to most of the machines that answer, so that one mistaken rebuild does not roll the cluster back. */
 static void epoch_follow(struct round *round, const struct peer_survey *members)
 {
     const uint64_t own = round->state->record.epoch;
     uint64_t highest = own;
     unsigned equal_count = 1, ahead_count = 0;
-    bool epoch_is_abandoned = round->view == NULL && own_voter_is_known_to_lack_metadata(round->facts, round->state);
     FOR_EACH_OF (reply, members->replies, members->count) {
         if (reply->is_usable) {
             equal_count += reply->hello.epoch == own;
             ahead_count += reply->hello.epoch > own;
             highest = MAX(highest, reply->hello.epoch);
-            epoch_is_abandoned &= reply->hello.epoch != own || reply->hello.lacks_metadata;
         }
     }
-    if (ahead_count > equal_count || epoch_is_abandoned) {
+    if (ahead_count > equal_count || (round->view == NULL && own_voter_is_known_to_lack_metadata(round))) {
         round_epoch_learn(round, highest);
     }
 }
@@ -56,7 +53,7 @@ static void absence_judge(const struct machine_record *record, struct peer_reply
     } else if (!cluster_id_equal(reply->hello.cluster, record->cluster)) {
         peer_reply_reject(reply, FOREIGN_PEER_TEXT);
     } else if (reply->hello.epoch > record->epoch) {
-        peer_reply_reject(reply, "it has restored the metadata. If that was intended, move the folder 'voter' away on all other machines");
+        peer_reply_reject(reply, "it has restored the metadata. If that was intended, move this machine's folder 'voter' away");
     } else if (reply->hello.voter_needs != NULL) {
         peer_reply_reject(reply, "%s", reply->hello.voter_needs);
     } else if (reply->hello.lacks_voter) {
@@ -75,7 +72,7 @@ static void absence_explain(struct round *round, struct peer_survey *others)
     }
     if (round->facts->voter_needs[0] != '\0') {
         round_wait(round, NO_LEADER "on %s, %s. See docs/reference/hardware.md", round->facts->self->name, round->facts->voter_needs);
-    } else if (own_voter_is_missing(round->state) && own_voter_is_known_to_lack_metadata(round->facts, round->state)) {
+    } else if (own_voter_is_missing(round->state) && own_voter_is_known_to_lack_metadata(round)) {
         round_wait(round,
                    NO_LEADER "if most copies are lost for good, run 'cairn recovery restore'. Otherwise start all machines, and mount '%s'",
                    round->state->record.voter);

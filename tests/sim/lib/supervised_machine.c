@@ -542,7 +542,6 @@ static void plan_step(struct supervised_world *world, struct sim_machine *machin
     supervisor->hello.epoch = supervisor->state.record.epoch;
     supervisor->hello.is_forming = supervisor->state.record.is_forming;
     supervisor->hello.lacks_voter = own_voter_is_missing(&supervisor->state);
-    supervisor->hello.lacks_metadata = own_voter_is_known_to_lack_metadata(&supervisor->facts, &supervisor->state);
     supervisor->phase = PHASE_ACT;
     supervisor->step = 0;
 }
