@@ -4,6 +4,7 @@
     tests/storage_classes/scheme_upgrade.py [CASE...]
 """
 import contextlib
+import json
 import random
 import shutil
 import threading
@@ -19,7 +20,7 @@ from tests.recovery.machine_cluster import MachineCluster
 from tests.recovery.model import Model
 from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases, take_space
 from tests.space.space_world import (COPIED_BYTES, INLINE_BYTES, PACKED_BYTES, await_packing, begin_upload, body_of, check_all, define_tier,
-                                     extents_of, make_bucket, mount_disk, near, numbered, parts_of, settled_space)
+                                     extents_of, make_bucket, mount_disk, near, numbered, settled_space)
 
 MIXED = numbered("large", 4, 3 * MIB + 1) | numbered("medium", 20, 300_000) | numbered("copied", 20, COPIED_BYTES) | \
     {"tiny": INLINE_BYTES, "empty": 0}
@@ -105,6 +106,14 @@ def two_upgrades_end_like_a_fresh_store(world):
         check_all(server, bucket, sizes)
 
 
+def has_only_recorded_shards(store):
+    done = store.run("fsck", "--json", status=None)
+    if done.returncode != 0:
+        return False
+    checked = json.loads(done.stdout)["checked"]
+    return checked["shards_of_open_sessions"] == 0 and checked["shards_to_be_freed"] == 0
+
+
 def upgrade_under_load(store, scheme, interrupt):
     """The model has versions, locks, clones and every kind of encryption."""
     seed = random.randrange(1 << 32)
@@ -126,9 +135,8 @@ def upgrade_under_load(store, scheme, interrupt):
     equal(weaknesses(store), [])
     model.check()
     check_all(store, "bulk", bulk)
-    until(lambda: f"interrupted writes have left nothing: {store.run('space').stdout}",
-          lambda: parts_of(settled_space(store))["shard_headers"] < 2 * MIB, pause_seconds=1)
-    store.insist("fsck")
+    until(lambda: f"interrupted writes have left nothing: {store.run('fsck', '--json', status=None).stdout}",
+          lambda: has_only_recorded_shards(store), pause_seconds=1)
 
 
 def restart_leader(cluster):
