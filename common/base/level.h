@@ -29,6 +29,7 @@
 #define LEVEL_MINIO_TOOLS 13u /* adapted policies keep their written text; the settings of MinIO's static key and allowed origins */
 #define LEVEL_CELL_PARTS    13u /* a read of a shard may ask for a part of one cell */
 #define LEVEL_LOST_SHARDS   13u /* a listing of shards may ask for those whose file is missing too */
+#define LEVEL_VOTER_SIZES   13u /* every voter tells storage nodes the size of its database */
 #define LEVEL_SHARED_MEMORY 13u /* a gateway and a storage node on one machine exchange shards through shared memory */
 #define LEVEL_ZONES         13u /* witnesses, the durability rule for zones, and the settings of zones */
 

@@ -80,7 +80,7 @@ struct node_heartbeat_reply {
     struct cluster_voter voters[CLUSTER_VOTERS_MAX]; /* processes of that role, by the map */
     uint32_t away_count;       /* disks of the map that are not in service, as the voter has heard */
     struct disk_id away[CLUSTER_AWAY_MAX];
-    bool has_metadata_bytes; /* only with `leads`, to storage nodes from level 12 */
+    bool has_metadata_bytes; /* to storage nodes: with `leads` from level 12, and from every voter from level 13 */
     uint64_t metadata_bytes; /* of the database */
 };
 

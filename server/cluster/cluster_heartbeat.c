@@ -30,6 +30,8 @@
 #include "server/cluster/survey_pull.h"
 #include "server/cluster/voter_links.h"
 
+#include <sys/param.h>
+
 #define BEAT_MS 1000
 #define TALES_MAX       (2 * CLUSTER_VOTERS_MAX) /* the voters, and former ones that have not answered yet */
 #define BEAT_TIMEOUT_NS UINT64_C(5000000000)
@@ -55,6 +57,7 @@ struct cluster_heartbeat {
     struct rpc_call call;          /* to the node */
     uint64_t refused_logged_ns;    /* 0: never */
     struct tale tales[TALES_MAX];
+    uint64_t metadata_bytes[2];    /* the largest database of any voter, since this heartbeat and during the one before */
     struct survey_pull pull;       /* counts in `told` while it runs */
     struct disk_changes_pull changes; /* likewise */
     struct rpc_channel *leader;       /* the last one that answered a gateway */
@@ -106,12 +109,19 @@ static void map_follow(struct cluster_heartbeat *beat, struct rpc_channel *leade
     }
 }
 
+/* Voters compact at different moments, so one database can be many times as large as another. Shards must leave room for the largest. */
+static void metadata_bytes_take(struct cluster_heartbeat *beat, uint64_t bytes)
+{
+    beat->metadata_bytes[0] = MAX(beat->metadata_bytes[0], bytes);
+    node_set_metadata_bytes(beat->server->node, MAX(beat->metadata_bytes[0], beat->metadata_bytes[1]));
+}
+
 static void answer_take(const struct tale *tale, const struct node_heartbeat_reply *reply)
 {
     struct server *server = tale->beat->server;
     voter_links_learn(server, reply->voters, reply->voter_count, reply->leads ? VOTER_SOURCE_LEADER : VOTER_SOURCE_FOLLOWER);
     if (reply->has_metadata_bytes && server->node != NULL) {
-        node_set_metadata_bytes(server->node, reply->metadata_bytes);
+        metadata_bytes_take(tale->beat, reply->metadata_bytes);
     }
     if (reply->leads && server->map != NULL) {
         map_follow(tale->beat, tale->channel, reply);
@@ -211,6 +221,8 @@ static void tell(struct cluster_heartbeat *beat)
         .started_ms = atomic_load(&server->cluster->started_ms),
         .version = slice_str(build_id()),
     };
+    beat->metadata_bytes[1] = beat->metadata_bytes[0];
+    beat->metadata_bytes[0] = 0;
     for (unsigned i = 0; i < count; i++) {
         struct tale *tale = tale_for(beat, voters[i].channel);
         if (tale == NULL) {

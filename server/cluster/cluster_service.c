@@ -334,7 +334,7 @@ static enum errc beat(struct server *server, struct rpc_call *call)
     struct node_heartbeat_reply *reply = mem_zalloc(sizeof(*reply));
     reply->map_revision = cluster_map_revision(server->map);
     reply->leads = voter_leads(server->voter);
-    if (call->peer->role == ROLE_STORAGE_NODE && reply->leads && call->peer->level >= LEVEL_MACHINES) {
+    if (call->peer->role == ROLE_STORAGE_NODE && call->peer->level >= (reply->leads ? LEVEL_MACHINES : LEVEL_VOTER_SIZES)) {
         reply->has_metadata_bytes = true;
         reply->metadata_bytes = atomic_load(&server->metadata_bytes);
     }
