@@ -11,6 +11,7 @@
  * gateway asks the nodes, or in a large cluster the leader.
  */
 #include "common/base/build_id.h"
+#include "common/base/for_each.h"
 #include "common/base/list.h"
 #include "common/base/mem.h"
 #include "common/io/log.h"
@@ -30,6 +31,7 @@
 #include "server/cluster/survey_pull.h"
 #include "server/cluster/voter_links.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #define BEAT_MS 1000
@@ -48,6 +50,11 @@ struct tale {
     struct enc head;
 };
 
+struct voter_size {
+    struct node_id voter;
+    uint64_t bytes; /* of its database, as last reported; 0: unknown */
+};
+
 struct cluster_heartbeat {
     struct server *server;
     struct cluster_duty duty;
@@ -57,7 +64,8 @@ struct cluster_heartbeat {
     struct rpc_call call;          /* to the node */
     uint64_t refused_logged_ns;    /* 0: never */
     struct tale tales[TALES_MAX];
-    uint64_t metadata_bytes[2];    /* the largest database of any voter, since this heartbeat and during the one before */
+    struct voter_size sizes[CLUSTER_VOTERS_MAX];
+    unsigned size_count;
     struct survey_pull pull;       /* counts in `told` while it runs */
     struct disk_changes_pull changes; /* likewise */
     struct rpc_channel *leader;       /* the last one that answered a gateway */
@@ -109,19 +117,41 @@ static void map_follow(struct cluster_heartbeat *beat, struct rpc_channel *leade
     }
 }
 
-/* Voters compact at different moments, so one database can be many times as large as another. Shards must leave room for the largest. */
-static void metadata_bytes_take(struct cluster_heartbeat *beat, uint64_t bytes)
+/* A voter's size counts for as long as it is listed, because it needs that room again after a stall or a restart. */
+static void sizes_follow_list(struct cluster_heartbeat *beat, const struct metadata_voter *voters, unsigned count)
 {
-    beat->metadata_bytes[0] = MAX(beat->metadata_bytes[0], bytes);
-    node_set_metadata_bytes(beat->server->node, MAX(beat->metadata_bytes[0], beat->metadata_bytes[1]));
+    struct voter_size listed[CLUSTER_VOTERS_MAX] = { 0 };
+    for (unsigned i = 0; i < count; i++) {
+        listed[i].voter = voters[i].node;
+        FOR_EACH_OF (known, beat->sizes, beat->size_count) {
+            if (node_id_equal(known->voter, voters[i].node)) {
+                listed[i].bytes = known->bytes;
+            }
+        }
+    }
+    memcpy(beat->sizes, listed, sizeof(listed));
+    beat->size_count = count;
+}
+
+/* Voters compact at different moments, so one database can be many times as large as another. Shards must leave room for the largest. */
+static void size_take(struct cluster_heartbeat *beat, struct node_id voter, uint64_t bytes)
+{
+    uint64_t largest_bytes = bytes;
+    FOR_EACH_OF (known, beat->sizes, beat->size_count) {
+        if (node_id_equal(known->voter, voter)) {
+            known->bytes = bytes;
+        }
+        largest_bytes = MAX(largest_bytes, known->bytes);
+    }
+    node_set_metadata_bytes(beat->server->node, largest_bytes);
 }
 
 static void answer_take(const struct tale *tale, const struct node_heartbeat_reply *reply)
 {
     struct server *server = tale->beat->server;
     voter_links_learn(server, reply->voters, reply->voter_count, reply->leads ? VOTER_SOURCE_LEADER : VOTER_SOURCE_FOLLOWER);
-    if (reply->has_metadata_bytes && server->node != NULL) {
-        metadata_bytes_take(tale->beat, reply->metadata_bytes);
+    if (reply->has_metadata_bytes && reply->metadata_bytes > 0 && server->node != NULL) {
+        size_take(tale->beat, tale->voter, reply->metadata_bytes);
     }
     if (reply->leads && server->map != NULL) {
         map_follow(tale->beat, tale->channel, reply);
@@ -221,8 +251,7 @@ static void tell(struct cluster_heartbeat *beat)
         .started_ms = atomic_load(&server->cluster->started_ms),
         .version = slice_str(build_id()),
     };
-    beat->metadata_bytes[1] = beat->metadata_bytes[0];
-    beat->metadata_bytes[0] = 0;
+    sizes_follow_list(beat, voters, count);
     for (unsigned i = 0; i < count; i++) {
         struct tale *tale = tale_for(beat, voters[i].channel);
         if (tale == NULL) {
