@@ -58,7 +58,8 @@ static const struct command_text texts[] = {
       "Without --i-accept-data-loss it only prints the position of the voter's log. Run it on each surviving voter, and choose\n"
       "the one with the highest term, then the highest index. Options:\n",
       "\nAcknowledged changes that had not reached this voter are lost. Delete the lost voters' data:\n"
-      "if they ran again, there would be two clusters. Then start this voter, and let others join.\n" },
+      "if they ran again, there would be two clusters. Then start this voter, and let others join.\n"
+      "With 'cairn server --cluster', the new voter is refused if the cluster still has a leader.\n" },
     { SERVER_METADATA_REBUILD, "metadata rebuild",
       "Usage: cairn metadata rebuild --data DIR --recovery-file FILE --listen ADDR:PORT\n"
       "                              --from s3://BUCKET/PREFIX --endpoint URL --i-accept-data-loss\n"
@@ -70,7 +71,8 @@ static const struct command_text texts[] = {
       "  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL, AWS_CA_BUNDLE\n"
       "                            settings for the bucket that holds the backups\n\n"
       "The metadata returns to the time of the backup. Objects deleted since then reappear and may be\n"
-      "unreadable. 'cairn metadata salvage' recovers most objects written since then. See docs/guides/restore.md.\n" },
+      "unreadable. 'cairn metadata salvage' recovers most objects written since then. See docs/guides/restore.md.\n"
+      "With 'cairn server --cluster', the new voter is refused if the cluster still has a leader.\n" },
     { SERVER_STORAGE_NODE, "storage-node",
       "Usage: cairn storage-node --data DIR --listen ADDR:PORT [--join ADDR:PORT,... --token-file FILE] [OPTION]... DISK...\n"
       "Store shards in the given directories, each of them a disk. Options:\n",

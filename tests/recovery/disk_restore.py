@@ -247,6 +247,31 @@ def machines_without_a_voter_follow_a_rebuild_and_outvote_a_survivor(world):
     cluster.await_disks()
 
 
+def a_mistaken_rebuild_is_undone_as_the_reference_says(world):
+    cluster = MachineCluster(world, "c", 0)
+    cluster.join_nodes(1)
+    mistaken = rebuild_third_voter(cluster)
+    outvoted = cluster.nodes[1]
+    removed = outvoted.data.with_name("voter.removed")
+    end_majority(cluster)
+    mistaken.start()
+    until("a good voter is set aside", removed.exists)
+    for machine in cluster.nodes:
+        machine.kill()
+    for machine in cluster.voters:
+        shutil.rmtree(machine.data)
+    removed.rename(outvoted.data)
+    world.run("metadata", "recover", "--data", outvoted.data, "--i-accept-data-loss")
+    cluster.start_all()
+    cluster.await_disks()
+    cluster.insist("recovery", "finish", "--yes")
+    cluster.settle()
+    for machine in cluster.nodes:
+        cluster.gateways = [machine.ready()]
+        ok(cluster.s3().get("probe", "later"))
+    cluster.await_writes()
+
+
 def a_mistaken_rebuild_does_not_roll_the_others_back(world):
     cluster = MachineCluster(world, "c", 0)
     first, second, _ = cluster.nodes
@@ -269,5 +294,5 @@ if __name__ == "__main__":
                                a_former_voter_is_refused, a_damaged_log_ends_the_restore, machines_restore_with_their_key_shares,
                                missing_data_disks_need_a_decision, a_replaced_machine_cannot_restore,
                                a_machine_returns_with_a_former_voter, a_mistaken_rebuild_does_not_roll_the_others_back,
-                               a_rebuilt_voter_is_refused_while_there_is_a_leader,
+                               a_rebuilt_voter_is_refused_while_there_is_a_leader, a_mistaken_rebuild_is_undone_as_the_reference_says,
                                machines_without_a_voter_follow_a_rebuild_and_outvote_a_survivor])
