@@ -117,6 +117,8 @@ def enough_memory(paths):
         for path in devices + files:
             pins.enter_context(pinned(path))
         time.sleep(3)  # until Cairn has read again whatever had left the cache
+        for folder in (folder for path in paths for folder, _, _ in os.walk(path)):  # cached lookups hide that a block has left it
+            pins.callback(os.close, os.open(folder, os.O_RDONLY | os.O_DIRECTORY))
         for path in devices + files:
             pins.enter_context(pinned(path))
         yield
