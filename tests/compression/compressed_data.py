@@ -544,6 +544,25 @@ def a_salvage_finds_compressed_and_rewritten_versions(world):
     cluster.insist("fsck")
 
 
+def a_salvage_follows_compressed_versions_to_and_from_a_tier(world):
+    cluster = Cluster(world)
+    cluster.run("recovery", "export", cluster.recovery_file)
+    define_tier(cluster, "COLD")
+    buckets = {bucket: fill(cluster, bucket, "on") for bucket in ("out", "back", "both")}
+    buckets["out"] |= put_text(cluster, "out", {"long": LONG_BYTES})
+    cluster.change_class("back", "COLD")
+    cluster.back_up()
+    for bucket, name in (("out", "COLD"), ("back", "STANDARD"), ("both", "COLD"), ("both", "STANDARD")):
+        cluster.change_class(bucket, name)
+    await_frees(cluster)
+
+    equal(cluster.restore()[1]["findings"], [], "the salvage")
+    cluster.run("metadata", "salvage", "--discard")
+    for bucket, bodies in buckets.items():
+        check_bytes(cluster, bucket, bodies)
+    cluster.insist("fsck", "--read-tiers")
+
+
 if __name__ == "__main__":
     run_cases("compressed_data", [
         the_jobs_change_nothing_that_clients_see, the_jobs_skip_and_count, the_jobs_keep_classes_and_media, a_job_survives_kills,
@@ -552,4 +571,5 @@ if __name__ == "__main__":
         damaged_shards_are_rebuilt, class_changes_and_upgrades_keep_data_compressed, a_tier_gets_plain_bytes,
         a_salvage_finds_compressed_and_rewritten_versions, a_rewrite_does_not_undo_an_upgrade, an_upgrade_follows_data_to_a_new_extent,
         a_copied_range_saves_only_its_share, a_large_store_counts_the_saving_on_request,
+        a_salvage_follows_compressed_versions_to_and_from_a_tier,
     ])

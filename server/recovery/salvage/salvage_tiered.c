@@ -66,9 +66,10 @@ static enum errc piece_choose(struct recovery *r, uint64_t offset, bool is_doubt
 
 /* ---- a version that the metadata knows ---- */
 
+/* A move keeps the encryption, but not the compression. */
 static bool has_same_form(const struct meta_data_extent *a, const struct meta_data_extent *b)
 {
-    return a->length == b->length && a->extent.transform.kind == b->extent.transform.kind &&
+    return a->length == b->length && (a->extent.transform.kind == TRANSFORM_SEALED) == (b->extent.transform.kind == TRANSFORM_SEALED) &&
            memcmp(a->extent.transform.key_ref, b->extent.transform.key_ref, sizeof(a->extent.transform.key_ref)) == 0;
 }
 
