@@ -144,6 +144,20 @@ def an_absent_voter_is_replaced_by_another_machine():
         cluster.command("machine", "remove", spare.name)
 
 
+def a_spare_machine_replaces_one_of_five_voters():
+    with running_machines("1,1,1,1,1,1,1", "--repair-wait", "5s", "--erasure", "2+1") as cluster, cluster.under_load():
+        leaving = cluster.leader()
+        cluster.command("machine", "remove", leaving.name)
+        leaving.wait_for_exit(SERVER)
+        cluster.machines.remove(leaving)
+        cluster.await_complete()
+        away = cluster.leader()
+        away.network.unplug()
+        until("the other five machines vote", lambda: set(cluster.voter_ids()) == {other.name for other in cluster.others(away)})
+        away.network.plug()
+        cluster.await_complete()
+
+
 def one_server_grows_to_five_machines_and_shrinks_to_four():
     with stopped_machines("2,2,2,3x1024,1x8192") as cluster:
         first, later = cluster.machines[1], cluster.machines[3:]
@@ -347,5 +361,6 @@ CASES = [machines_exchange_their_names, a_mistyped_option_costs_no_voter, a_dire
          each_disk_is_lost_in_turn, the_only_disk_of_a_running_machine_is_replaced, a_voter_leaves_a_disk_that_returns_errors,
          a_voter_with_damaged_data_joins_anew, a_bare_mount_point_is_not_a_replacement, a_dead_machine_is_replaced_under_its_name,
          an_absent_voter_is_replaced_by_another_machine, one_server_grows_to_five_machines_and_shrinks_to_four,
+         a_spare_machine_replaces_one_of_five_voters,
          a_cluster_of_one_grows_without_a_restart, names_get_new_addresses, a_rolling_restart_fails_no_request,
          a_lost_majority_is_recovered, copied_machines_delete_nothing_at_a_tier]

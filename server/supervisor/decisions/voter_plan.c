@@ -183,6 +183,9 @@ struct voter_plan voter_plan_make(const struct cluster_view *view, const struct 
     if (census.lasting >= target) {
         return (struct voter_plan){ census.spare != NULL ? VOTER_STEP_REMOVE : VOTER_STEP_NONE, census.spare };
     }
+    if (census.promotable != NULL && census.voters == MACHINE_VOTERS_MAX) {
+        return (struct voter_plan){ VOTER_STEP_REMOVE, census.dispensable };
+    }
     if (census.promotable != NULL) {
         return (struct voter_plan){ VOTER_STEP_PROMOTE, census.promotable };
     }

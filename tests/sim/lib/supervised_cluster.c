@@ -409,7 +409,11 @@ bool sim_leader_serve(struct supervised_world *world, struct sim_machine *leader
     } else {
         is_valid = node_change(world, leader, sim_node_find(&next, action->process->id), action->kind);
     }
-    return is_valid && commit(world, leader, &next);
+    unsigned voter_count = 0;
+    FOR_EACH_OF (node, next.nodes, next.node_count) {
+        voter_count += node->votes;
+    }
+    return is_valid && voter_count <= MACHINE_VOTERS_MAX && commit(world, leader, &next);
 }
 
 bool sim_leader_intend(struct supervised_world *world, struct sim_machine *leader, struct node_id storage, enum machine_intent intent)
