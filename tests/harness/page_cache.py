@@ -1,12 +1,18 @@
 """Removes files from the page cache or keeps them there, and finds out what it holds of them."""
 import contextlib
 import ctypes
+import fcntl
 import mmap
 import os
+import struct
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from tests.harness.counter import Skip
+
+FS_IOC_FIEMAP = 0xC020660B
+FIEMAP, FIEMAP_EXTENT = struct.Struct("QQIIII"), struct.Struct("8xQQ32x")
+EXTENTS_MAX = 16
 
 
 def need_reads_from_memory(path: Path) -> None:
@@ -35,9 +41,21 @@ def is_cached(path: Path, offset: int) -> bool:
     return bool(flags.value & 1)
 
 
+def extents_of(path: Path) -> list[tuple[int, int]]:
+    """The offset and length of each on the device. A folder has extents too."""
+    answer = bytearray(FIEMAP.pack(0, 2**64 - 1, 0, 0, EXTENTS_MAX, 0) + bytes(EXTENTS_MAX * FIEMAP_EXTENT.size))
+    file = os.open(path, os.O_RDONLY)
+    try:
+        fcntl.ioctl(file, FS_IOC_FIEMAP, answer)
+    finally:
+        os.close(file)
+    count = FIEMAP.unpack_from(answer)[3]
+    return list(FIEMAP_EXTENT.iter_unpack(answer[FIEMAP.size:]))[:count]
+
+
 @contextlib.contextmanager
-def pinned(path: Path) -> Iterator[None]:
-    """What the cache holds of this file or block device stays there, even on a host that reclaims memory that looks idle."""
+def pinned(path: Path, ranges: Iterable[tuple[int, int]]) -> Iterator[None]:
+    """Reads these offsets and lengths of a file or block device, and keeps them cached even on a host that reclaims idle memory."""
     libc = ctypes.CDLL(None)
     libc.mmap.restype = ctypes.c_void_p
     with path.open("rb", buffering=0) as file:
@@ -45,11 +63,8 @@ def pinned(path: Path) -> Iterator[None]:
         address = libc.mmap(None, size, mmap.PROT_READ, mmap.MAP_SHARED, file.fileno(), ctypes.c_long(0))
         try:
             libc.madvise(ctypes.c_void_p(address), size, mmap.MADV_RANDOM)  # or locking a page could read ahead
-            flags = (ctypes.c_ubyte * -(-size.value // mmap.PAGESIZE))()
-            if libc.mincore(ctypes.c_void_p(address), size, flags) != 0:
-                raise OSError(f"mincore failed for {path}")
-            for page in (number for number, flag in enumerate(flags) if flag & 1):
-                if libc.mlock(ctypes.c_void_p(address + page * mmap.PAGESIZE), ctypes.c_size_t(1)) != 0:
+            for offset, length in ranges:
+                if libc.mlock(ctypes.c_void_p(address + offset), ctypes.c_size_t(length)) != 0:
                     raise OSError(f"mlock failed for {path}")
             yield
         finally:

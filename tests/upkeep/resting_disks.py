@@ -15,7 +15,7 @@ from pathlib import Path
 
 from tests.harness.cluster_store import Machines
 from tests.harness.counter import NeedsPrivilege
-from tests.harness.page_cache import pinned
+from tests.harness.page_cache import extents_of, pinned
 from tests.harness.preload import leaping_time, sleeping_disks
 from tests.harness.real_disks import RealDisk, offered
 from tests.harness.server import Server
@@ -111,16 +111,12 @@ def settle(store, paths):
 @contextlib.contextmanager
 def enough_memory(paths):
     """The manual allows reads on a host that is short of memory. A folder's blocks are in the cache of its device."""
-    devices = [Path("/dev", device_of(path).name) for path in paths]
-    files = [file for path in paths for name in POLLED_FILES for file in Path(path).rglob(name)]
     with contextlib.ExitStack() as pins:
-        for path in devices + files:
-            pins.enter_context(pinned(path))
-        time.sleep(3)  # until Cairn has read again whatever had left the cache
-        for folder in (folder for path in paths for folder, _, _ in os.walk(path)):  # cached lookups hide that a block has left it
-            pins.callback(os.close, os.open(folder, os.O_RDONLY | os.O_DIRECTORY))
-        for path in devices + files:
-            pins.enter_context(pinned(path))
+        for path in paths:
+            blocks = [extent for folder, _, _ in os.walk(path) for extent in extents_of(Path(folder))]
+            pins.enter_context(pinned(Path("/dev", device_of(path).name), blocks))
+            for file in (file for name in POLLED_FILES for file in Path(path).rglob(name)):
+                pins.enter_context(pinned(file, [(0, file.stat().st_size)]))
         yield
 
 
