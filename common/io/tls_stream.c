@@ -441,6 +441,11 @@ static void plain_send(struct tls_stream *self)
     }
 }
 
+bool tls_stream_is_connected(const struct tls_stream *self)
+{
+    return self->state == STREAM_HANDSHAKE || self->state == STREAM_OPEN;
+}
+
 static bool can_send(const struct tls_stream *self)
 {
     return self->state == STREAM_HANDSHAKE || self->state == STREAM_OPEN || self->state == STREAM_DRAINING;

@@ -97,6 +97,7 @@ void tls_stream_reset(struct tls_stream *stream);
 void tls_stream_finish(struct tls_stream *stream);
 
 const char *tls_stream_address(const struct tls_stream *stream); /* of the peer: "ADDR:PORT", or "local:PID" */
+bool tls_stream_is_connected(const struct tls_stream *stream);   /* in or after its handshake, and not ending */
 bool tls_stream_is_local(const struct tls_stream *stream);       /* on a Unix socket */
 /* Whether the bytes are not encrypted. Only then can a descriptor be sent: the handshake has shown who will get it. */
 bool tls_stream_is_plain(const struct tls_stream *stream);

@@ -226,8 +226,8 @@ static struct link *lane_pick(struct lane *lane, struct rpc_client *client, cons
 static bool lane_is_connecting(const struct lane *lane)
 {
     list_for_each(node, &lane->links) {
-        enum link_state state = container_of(node, struct link, node)->state;
-        if (state == LINK_CONNECTING || state == LINK_GREETING) {
+        const struct link *link = container_of(node, struct link, node);
+        if ((link->state == LINK_CONNECTING || link->state == LINK_GREETING) && !link->is_late) {
             return true;
         }
     }
@@ -576,6 +576,8 @@ void client_move_now(struct rpc_client *self, char *address)
             node = node->next;
             if (link->state == LINK_READY) {
                 link_retire(link);
+            } else if (link->is_late) {
+                tls_stream_close(link->stream);
             }
         }
     }

@@ -13,6 +13,7 @@
 
 #define REFUSAL_LOG_NS UINT64_C(60000000000)
 #define TCP_ONLY_NS    UINT64_C(60000000000)
+#define TIMEOUTS_MAX   3 /* of one handshake; together they come close to the server's limit */
 
 static void link_fail(struct link *self, const struct error *reason)
 {
@@ -170,6 +171,7 @@ static void hello_received(struct link *self, const struct rpc_frame *frame)
         self->reader.version = version;
         self->peer_level = theirs.level;
         self->state = LINK_READY;
+        self->is_late = false;
         (void)atomic_fetch_add(&self->client->connections, 1);
         timer_start(self->client->executor, &self->clock, self->client->config.idle_ms);
         if (self->client->config.on_hello != NULL) {
@@ -256,7 +258,7 @@ static void on_closed(void *data, const struct error *reason)
     if (was_ready) {
         (void)atomic_fetch_sub(&client->connections, 1);
         client_link_lost(client, self, why);
-    } else if (!client->destroying && !tries_tcp) {
+    } else if (!client->destroying && !tries_tcp && !self->is_late) {
         client_connect_failed(client, why);
     }
     rpc_reader_done(&self->reader);
@@ -269,16 +271,47 @@ static void on_closed(void *data, const struct error *reason)
 
 static const struct tls_stream_events stream_events = { on_opened, on_target, on_received, on_closed };
 
-static void on_clock(struct task *task)
+/* A peer that has accepted the connection may only be busy with other handshakes. If all its clients started again, it would never
+ * complete one. So the waiting calls fail, but the handshake goes on. */
+static void attempt_time_out(struct link *self)
 {
-    struct link *self = container_of(container_of(task, struct timer, task), struct link, clock);
+    struct rpc_client *client = self->client;
     struct error e = ERROR_INIT;
-    if (self->state != LINK_READY) {
-        (void)error_set(&e, ERRC_UNAVAILABLE, "%s within %u ms",
-                        self->state == LINK_CONNECTING ? "no connection" : "no HELLO", self->client->config.connect_ms);
+    (void)error_set(&e, ERRC_UNAVAILABLE, "%s within %u ms", self->state == LINK_CONNECTING ? "no connection" : "no HELLO",
+                    client->config.connect_ms);
+    self->timeout_count++;
+    if (self->timeout_count == TIMEOUTS_MAX || !tls_stream_is_connected(self->stream) || tls_stream_is_local(self->stream)) {
         self->has_verdict = true;
         (void)route_switch(self);
         link_fail(self, &e);
+        return;
+    }
+    timer_start(client->executor, &self->clock, client->config.connect_ms);
+    if (!self->is_late) {
+        self->is_late = true;
+        client_connect_failed(client, &e);
+        lane_pump(self->lane, client);
+    }
+}
+
+static bool late_attempt_continue(struct rpc_client *client, struct lane *lane)
+{
+    list_for_each(node, &lane->links) {
+        struct link *link = container_of(node, struct link, node);
+        if (link->is_late && tls_stream_is_connected(link->stream)) {
+            link->is_late = false;
+            timer_start(client->executor, &link->clock, client->config.connect_ms);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void on_clock(struct task *task)
+{
+    struct link *self = container_of(container_of(task, struct timer, task), struct link, clock);
+    if (self->state != LINK_READY) {
+        attempt_time_out(self);
         return;
     }
     uint64_t idle_ns = (uint64_t)self->client->config.idle_ms * 1000000u;
@@ -291,6 +324,9 @@ static void on_clock(struct task *task)
 
 void link_create(struct rpc_client *client, struct lane *lane)
 {
+    if (late_attempt_continue(client, lane)) {
+        return;
+    }
     struct link *self = mem_zalloc(sizeof(*self));
     self->client = client;
     self->lane = lane;

@@ -276,7 +276,21 @@ static void no_handshake(void **state)
     atomic_store(&proxy.frozen, false);
     atomic_fetch_add(&client_now_ns, RPC_BACKOFF_MS_MIN * UINT64_C(1000000)); /* the first pause */
     assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", NULL), ERRC_OK);
-    assert_int_equal(atomic_load(&proxy.accepted), 2); /* the call during the pause made no attempt */
+    assert_int_equal(atomic_load(&proxy.accepted), 1); /* the second attempt has continued the first one's handshake */
+}
+
+/* Whatever has accepted the connection may never answer on it. */
+static void a_handshake_gets_three_attempts(void **state)
+{
+    (void)state;
+    atomic_store(&proxy.frozen, true);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", NULL), ERRC_UNAVAILABLE);
+        atomic_fetch_add(&client_now_ns, RPC_BACKOFF_MS_MAX * UINT64_C(1000000));
+    }
+    atomic_store(&proxy.frozen, false);
+    assert_int_equal(wire_call_once(&world, client, RPC_NODE_SHARD_STAT, "e", NULL), ERRC_OK);
+    assert_int_equal(atomic_load(&proxy.accepted), 2);
 }
 
 #define STALL_MS       20000
@@ -355,6 +369,7 @@ int main(void)
         TEST(silent_connection),
         TEST(ordered_small_calls_leave_a_silent_connection),
         cmocka_unit_test_setup_teardown(no_handshake, open_impatient_world, close_world),
+        cmocka_unit_test_setup_teardown(a_handshake_gets_three_attempts, open_impatient_world, close_world),
         TEST(broken_connection),
         TEST(nothing_arrives_late),
         cmocka_unit_test_setup_teardown(a_queue_that_moves_is_no_timeout, open_impatient_world, close_world),
