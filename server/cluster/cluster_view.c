@@ -2,7 +2,6 @@
 
 #include "common/base/mem.h"
 #include "common/base/storage_class.h"
-#include "metadata/log/raft_message.h"
 #include "server/cluster/durability_rule.h"
 #include "server/cluster/machine_json.h"
 #include "server/cluster/machine_scheme.h"
@@ -294,12 +293,10 @@ unsigned view_witness_count(const struct cluster_view *view)
     return count;
 }
 
-_Static_assert(MACHINE_VOTERS_MAX == RAFT_VOTERS_MAX, "the supervisor plans within the leader's limit");
-
 unsigned machine_voter_target(unsigned machine_count)
 {
-    if (machine_count >= MACHINE_VOTERS_MAX) {
-        return MACHINE_VOTERS_MAX;
+    if (machine_count >= 5) {
+        return 5;
     }
     return machine_count < 3 ? machine_count : 3;
 }

@@ -80,8 +80,6 @@ bool view_machine_stays(const struct view_machine *machine);
 unsigned view_staying_count(const struct cluster_view *view);
 bool view_machine_is_witness(const struct view_machine *machine); /* it may be NULL */
 unsigned view_witness_count(const struct cluster_view *view);     /* of those that stay */
-
-#define MACHINE_VOTERS_MAX 5 /* the leader promotes no further one, even for a moment */
 /* Three, or five from five machines on. Both of two machines vote, so that neither holds the only copy of a write. */
 unsigned machine_voter_target(unsigned machine_count);
 /* How many voters there should be, and how many of them one zone may have. */

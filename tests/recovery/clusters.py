@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Each way out of trouble for a cluster, by itself. drill.py mixes them.
 
     tests/recovery/clusters.py [CASE...]
@@ -869,6 +869,24 @@ def a_tenth_voter_is_refused_before_it_joins(world):
     true(extra.name not in [node["name"] for node in cluster.ask("node", "list")["nodes"]], "it is not in the map")
 
 
+def the_charts_attendant_replaces_one_of_five_voters(world):
+    cluster = Cluster(world, voters=5, nodes=0)
+    voter, before = cluster.voters[-1], {member["node"] for member in cluster.ask("metadata", "list")["members"]}
+    token = cluster.ask("token", "create", "--role", "metadata")["token"]
+    shutil.rmtree(voter.kill().data)
+    voter.start(*cluster.join_option(), "--token", token).ready()
+
+    def is_replaced():
+        members = cluster.ask("metadata", "list")["members"]
+        return [member["role"] for member in members] == ["voter"] * 5 and {member["node"] for member in members} != before
+    attend = [cluster.program, "cluster", "attend", "--data", voter.data, "--beacon", new_address(), "--admin", cluster.admin]
+    with subprocess.Popen(attend, env={**world.env, **world.root_keys}) as attendant:
+        try:
+            until("the new voter has taken the place of the lost one", is_replaced)
+        finally:
+            attendant.terminate()
+
+
 def a_full_leader_hands_over(world):
     cluster = Cluster(world, voters=3, nodes=0, voter_megabytes=160)
     full = cluster.leader()
@@ -903,5 +921,5 @@ if __name__ == "__main__":
         an_export_says_that_it_lacks_a_damaged_authority, storage_nodes_refuse_a_removed_gateway,
         concurrent_objects_of_several_extents_are_salvaged, the_copies_of_a_destroyed_key_are_destroyed,
         gateways_leave_the_map_after_their_certificates_have_expired, gateways_join_at_every_step_of_an_upgrade,
-        a_storage_node_drops_only_revocations_that_the_map_has_lacked_for_a_year,
+        a_storage_node_drops_only_revocations_that_the_map_has_lacked_for_a_year, the_charts_attendant_replaces_one_of_five_voters,
     ])

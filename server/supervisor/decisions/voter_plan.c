@@ -16,8 +16,10 @@ struct census {
     unsigned zone_count;
     unsigned voters;  /* all that vote */
     unsigned lasting; /* of those, the ones that are not to be replaced, and within their zone's quota */
+    unsigned running; /* of all that vote */
     unsigned joining;
     const struct view_process *promotable, *spare, *dispensable;
+    const struct view_process *lost; /* a voter that is offline and is to be replaced */
     struct dispensability dispensability;
 };
 
@@ -80,6 +82,10 @@ static void voter_count(const struct cluster_view *view, const struct view_proce
             is_leaving, !lasts, !voter->is_running, zone_voter_count(view, voter->zone), !voter->is_of_witness, !voter->leads
         };
         census->voters++;
+        census->running += voter->is_running;
+        if (!lasts && !voter->is_running) {
+            census->lost = voter;
+        }
         census->lasting += lasts && place_take(census, voter->zone);
         if (census->dispensable == NULL || is_at_least_as_dispensable(&own, &census->dispensability)) {
             census->dispensable = voter;
@@ -172,19 +178,24 @@ bool voter_plan_is_fulfilled(const struct cluster_view *view)
     return census.lasting >= census.quota.target && census.voters == census.lasting;
 }
 
+/* The leader refuses a removal that leaves no running majority, and would refuse the same one for ever. */
+static const struct view_process *surplus_voter(const struct census *census)
+{
+    const unsigned running_after = census->running - census->dispensable->is_running;
+    const bool keeps_majority = 2 * running_after > census->voters - 1;
+    return keeps_majority || census->lost == NULL ? census->dispensable : census->lost;
+}
+
 struct voter_plan voter_plan_make(const struct cluster_view *view, const struct node_times *overdue, const struct node_times *refusals)
 {
     struct census census;
     census_take(view, overdue, &census);
     const unsigned target = census.quota.target;
     if (target > 0 && census.voters > target) {
-        return (struct voter_plan){ VOTER_STEP_REMOVE, census.dispensable };
+        return (struct voter_plan){ VOTER_STEP_REMOVE, surplus_voter(&census) };
     }
     if (census.lasting >= target) {
         return (struct voter_plan){ census.spare != NULL ? VOTER_STEP_REMOVE : VOTER_STEP_NONE, census.spare };
-    }
-    if (census.promotable != NULL && census.voters == MACHINE_VOTERS_MAX) {
-        return (struct voter_plan){ VOTER_STEP_REMOVE, census.dispensable };
     }
     if (census.promotable != NULL) {
         return (struct voter_plan){ VOTER_STEP_PROMOTE, census.promotable };

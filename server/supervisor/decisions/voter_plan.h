@@ -1,8 +1,7 @@
 /*
  * voter_plan - the next change that brings the voters to the number that the machines call for. Pure.
  *
- * A replacement is promoted before the voter that it replaces is removed. With five voters there is no room for that, so the order is
- * reversed, once the replacement is up to date. The leader itself refuses a change that would cost its majority.
+ * A replacement is promoted before the voter that it replaces is removed. The leader itself refuses a change that would cost its majority.
  */
 #ifndef SERVER_SUPERVISOR_DECISIONS_VOTER_PLAN_H
 #define SERVER_SUPERVISOR_DECISIONS_VOTER_PLAN_H

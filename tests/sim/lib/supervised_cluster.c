@@ -3,6 +3,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/level.h"
+#include "metadata/log/raft_message.h"
 
 #include <stddef.h>
 
@@ -413,7 +414,7 @@ bool sim_leader_serve(struct supervised_world *world, struct sim_machine *leader
     FOR_EACH_OF (node, next.nodes, next.node_count) {
         voter_count += node->votes;
     }
-    return is_valid && voter_count <= MACHINE_VOTERS_MAX && commit(world, leader, &next);
+    return is_valid && voter_count <= RAFT_VOTERS_MAX && commit(world, leader, &next);
 }
 
 bool sim_leader_intend(struct supervised_world *world, struct sim_machine *leader, struct node_id storage, enum machine_intent intent)

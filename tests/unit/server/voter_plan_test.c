@@ -31,20 +31,6 @@ static struct node_id id_of(unsigned machine, enum cluster_role role)
     return (struct node_id){ { (uint8_t)machine, (uint8_t)role } };
 }
 
-static unsigned voters_of(const struct model *model)
-{
-    unsigned count = 0;
-    for (unsigned i = 0; i < model->count; i++) {
-        count += model->machines[i].seat == SEAT_VOTER;
-    }
-    return count;
-}
-
-static enum seat seat_draw(const struct model *model, unsigned *seed)
-{
-    return (enum seat)(rand_r(seed) % (voters_of(model) < MACHINE_VOTERS_MAX ? 3 : 2));
-}
-
 static enum voter_step step_take(struct model *model)
 {
     struct view_process processes[MACHINES_TOP][2];
@@ -77,7 +63,6 @@ static enum voter_step step_take(struct model *model)
         assert_true(plan.step == VOTER_STEP_REMOVE ||
                     (subject->health == RUNS && !subject->leaves && subject->seat + 1 == after[plan.step]));
         subject->seat = after[plan.step];
-        assert_true(voters_of(model) <= MACHINE_VOTERS_MAX);
     }
     return plan.step;
 }
@@ -106,7 +91,7 @@ static struct model model_draw(unsigned seed)
     struct model model = { .count = 1 + (unsigned)rand_r(&seed) % MACHINES_TOP, .machines = { { .seat = SEAT_VOTER } } };
     for (unsigned i = 1; i < model.count; i++) {
         model.machines[i].health = healths[rand_r(&seed) % 5];
-        model.machines[i].seat = seat_draw(&model, &seed);
+        model.machines[i].seat = (enum seat)(rand_r(&seed) % 3);
         model.machines[i].leaves = rand_r(&seed) % 6 == 0;
     }
     return model;
@@ -121,11 +106,7 @@ static void the_plan_ends_with_the_best_voters_and_never_has_too_few(void **stat
         for (unsigned steps = 0; step_take(&model) != VOTER_STEP_NONE; steps++) {
             const struct tally now = tally_of(&model);
             assert_true(steps < 3 * MACHINES_TOP);
-            if (now.voters < before.voters && now.voters < now.target) {
-                struct model next = model;
-                assert_int_equal(before.voters, MACHINE_VOTERS_MAX);
-                assert_int_equal(step_take(&next), VOTER_STEP_PROMOTE);
-            }
+            assert_true(now.voters >= before.voters || now.voters >= now.target);
             assert_true(now.lasting >= before.lasting || now.lasting >= now.target);
             before = now;
         }
@@ -146,18 +127,19 @@ static void a_voter_is_replaced_only_once_it_is_overdue(void **state)
     assert_int_equal(model.machines[2].seat, SEAT_NONE);
 }
 
-static void one_of_five_voters_makes_room_for_its_replacement(void **state)
+static void lost_voters_go_first_if_a_leaving_one_holds_the_majority(void **state)
 {
     (void)state;
-    struct model model = { .count = 6 };
-    for (unsigned i = 0; i < MACHINE_VOTERS_MAX; i++) {
+    struct model model = { .count = 5 };
+    for (unsigned i = 0; i < model.count; i++) {
         model.machines[i].seat = SEAT_VOTER;
     }
-    model.machines[2].health = IS_OVERDUE;
-    assert_int_equal(step_take(&model), VOTER_STEP_INVITE);
+    model.machines[1].health = model.machines[2].health = IS_OVERDUE;
+    model.machines[3].leaves = true;
     assert_int_equal(step_take(&model), VOTER_STEP_REMOVE);
-    assert_int_equal(model.machines[2].seat, SEAT_NONE);
-    assert_int_equal(step_take(&model), VOTER_STEP_PROMOTE);
+    assert_int_equal(model.machines[3].seat, SEAT_VOTER);
+    assert_int_equal(step_take(&model), VOTER_STEP_REMOVE);
+    assert_int_equal(model.machines[3].seat, SEAT_NONE);
     assert_int_equal(step_take(&model), VOTER_STEP_NONE);
 }
 
@@ -197,7 +179,7 @@ static void under_the_rule_no_zone_gets_half_of_the_voters(void **state)
         struct model model = { .count = 3 + (unsigned)rand_r(&seed) % (MACHINES_TOP - 2), .has_zone_rule = true };
         for (unsigned i = 0; i < model.count; i++) {
             model.machines[i].zone[0] = (char)('a' + (i < 3 ? i : (unsigned)rand_r(&seed) % (1 + round % 4)));
-            model.machines[i].seat = i == 0 ? SEAT_VOTER : seat_draw(&model, &seed);
+            model.machines[i].seat = i == 0 ? SEAT_VOTER : (enum seat)(rand_r(&seed) % 3);
         }
         plan_finish(&model);
         zones_check(&model);
@@ -224,7 +206,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_plan_ends_with_the_best_voters_and_never_has_too_few),
         cmocka_unit_test(a_voter_is_replaced_only_once_it_is_overdue),
-        cmocka_unit_test(one_of_five_voters_makes_room_for_its_replacement),
+        cmocka_unit_test(lost_voters_go_first_if_a_leaving_one_holds_the_majority),
         cmocka_unit_test(voters_are_spread_over_zones),
         cmocka_unit_test(under_the_rule_no_zone_gets_half_of_the_voters),
         cmocka_unit_test(the_machine_that_declined_longest_ago_is_asked_first),
