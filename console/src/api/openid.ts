@@ -1,5 +1,5 @@
 // OpenID Connect: the authorization code flow with PKCE.
-import { bytesToHex, randomBytes } from "@noble/hashes/utils";
+import { bytesToHex, randomBytes } from "@noble/hashes/utils.js";
 import { basePath, stored } from "../lib/browser";
 import { sentence } from "../lib/format";
 import { href, parseRoute } from "../lib/route";

@@ -1,7 +1,7 @@
 // AWS Signature Version 4. It does not use crypto.subtle, which browsers withhold over plain http.
-import { hmac } from "@noble/hashes/hmac";
-import { sha256 } from "@noble/hashes/sha2";
-import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils";
+import { hmac } from "@noble/hashes/hmac.js";
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 
 /** Undefined values are left out. A subresource such as ?policy has the value "". */
 export type Query = Record<string, string | number | boolean | undefined>;
@@ -26,12 +26,16 @@ export interface Signable {
 export const UNSIGNED_PAYLOAD = "UNSIGNED-PAYLOAD";
 const ALGORITHM = "AWS4-HMAC-SHA256";
 
+function bytesOf(data: string | Uint8Array): Uint8Array {
+  return typeof data === "string" ? utf8ToBytes(data) : data;
+}
+
 export function sha256Hex(data: string | Uint8Array): string {
-  return bytesToHex(sha256(data));
+  return bytesToHex(sha256(bytesOf(data)));
 }
 
 export function sha256Base64(data: string | Uint8Array): string {
-  return btoa(String.fromCharCode(...sha256(data)));
+  return btoa(String.fromCharCode(...sha256(bytesOf(data))));
 }
 
 export function uriEncode(text: string): string {
@@ -72,7 +76,7 @@ let lastSigningKey = { inputs: "", key: new Uint8Array() as Uint8Array };
 function signingKey(request: Signable, keys: Keys): Uint8Array {
   const inputs = JSON.stringify([keys.secretKey, ...scope(request)]);
   if (inputs === lastSigningKey.inputs) return lastSigningKey.key;
-  const key = scope(request).reduce((key, part) => hmac(sha256, key, part), utf8ToBytes(`AWS4${keys.secretKey}`));
+  const key = scope(request).reduce((key, part) => hmac(sha256, key, bytesOf(part)), bytesOf(`AWS4${keys.secretKey}`));
   lastSigningKey = { inputs, key };
   return key;
 }
@@ -85,7 +89,7 @@ function sign(request: Signable, keys: Keys, headers: Record<string, string>, pa
   // A browser sends each character of a header as one byte.
   const digest = sha256Hex(new Uint8Array(canonical.length).map((_, at) => canonical.charCodeAt(at)));
   const text = [ALGORITHM, timestamp(request), scope(request).join("/"), digest].join("\n");
-  const signature = hmac(sha256, signingKey(request, keys), text);
+  const signature = hmac(sha256, signingKey(request, keys), bytesOf(text));
   return { names, signature: bytesToHex(signature) };
 }
 

@@ -33,7 +33,7 @@ export function useLatest<Args extends unknown[], Result>(callback: (...args: Ar
 /** Loads now, and again when one of the inputs changes. The result of a superseded load is dropped. */
 export function useLoad<T>(loader: Loader<T>, inputs: readonly unknown[]): Load<T> {
   const state = useMemo(() => new Store<Omit<Load<T>, "reload">>({ data: undefined, error: undefined, loading: true }), inputs);
-  const running = useRef<AbortController>();
+  const running = useRef<AbortController>(null);
   const reload = useLatest(async () => {
     running.current?.abort();
     running.current = new AbortController();

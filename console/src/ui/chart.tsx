@@ -27,7 +27,7 @@ interface TimeChartProps {
 /** The legend shows the values under the pointer, or else the latest ones. */
 export function TimeChart({ label, times, series, format = formatCompact, height = 180 }: TimeChartProps) {
   const host = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(null);
   const [pointed, setPointed] = useState<number>();
   const { data: library, error } = useLoad(() => loadChunk(() => import("./plot")), []);
   const dark = useStore(isDark);
@@ -48,7 +48,7 @@ export function TimeChart({ label, times, series, format = formatCompact, height
   return (
     <div class="chart">
       <ErrorNotice error={error} />
-      <div class="chart-area" style={{ height }}>
+      <div class="chart-area" style={{ height: `${height}px` }}>
         <div ref={host} role="img" aria-label={label} />
         {times.length === 0 && <span class="chart-empty muted small">There is no data for this period yet.</span>}
         {pointed !== undefined && <span class="chart-time">{formatTime((times[pointed] ?? Number.NaN) * 1000)}</span>}

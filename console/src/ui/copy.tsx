@@ -32,7 +32,7 @@ export function CopyField({ label, value, hint, secret }: CopyFieldProps) {
             class="mono"
             readOnly
             autocomplete="off"
-            type={isShown ? "text" : "password"}
+            {...(isShown ? { type: "text" } : { type: "password" })}
             value={value}
             onFocus={(event) => event.currentTarget.select()}
             {...control}

@@ -1,4 +1,4 @@
-import type { ComponentChildren, JSX } from "preact";
+import type { ComponentChildren, FocusEventHandler, InputHTMLAttributes } from "preact";
 import { useId } from "preact/hooks";
 import { classes, visibleText } from "../lib";
 import { Icon } from "./icon";
@@ -26,9 +26,9 @@ export interface Option<T> {
 
 type ControlAttributes = { id: string; "aria-describedby": string | undefined; "aria-invalid": boolean };
 type InputAttributes = Pick<
-  JSX.InputHTMLAttributes,
+  InputHTMLAttributes,
   "placeholder" | "required" | "autofocus" | "autocomplete" | "name" | "min" | "max" | "step" | "maxLength" | "pattern" | "readOnly"
-> & { onFocus?: JSX.FocusEventHandler<HTMLInputElement> };
+> & { onFocus?: FocusEventHandler<HTMLInputElement> };
 const VERBATIM = { autocomplete: "off", autocapitalize: "off", spellcheck: false } as const;
 
 /** Gives any control a label, a hint and an error. */
@@ -64,13 +64,14 @@ interface TextFieldProps extends FieldProps, Value<string>, InputAttributes {
   suggestions?: string[];
 }
 
-export function TextField({ label, hideLabel, hint, error, onChange, mono, suffix, suggestions, ...input }: TextFieldProps) {
+export function TextField({ label, hideLabel, hint, error, onChange, type, mono, suffix, suggestions, ...input }: TextFieldProps) {
   return (
     <Field {...{ label, hideLabel, hint, error }}>
       {(control) => (
         <div class="field-control">
           <input
             class={classes("input", mono && "mono")}
+            type={type as "text"} // Preact's types check the attributes for one input type at a time.
             list={suggestions && `${control.id}-list`}
             onInput={(event) => onChange(event.currentTarget.value)}
             {...VERBATIM}

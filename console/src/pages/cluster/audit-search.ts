@@ -23,7 +23,7 @@ export function useAuditSearch(filters: Query) {
   const [found, setFound] = useState<Found>();
   const [error, setError] = useState<Error>();
   const [isRunning, setRunning] = useState(true);
-  const running = useRef<AbortController>();
+  const running = useRef<AbortController>(null);
   const readBatch = async (signal: AbortSignal) => {
     let all = found;
     const wanted = (all?.records.length ?? 0) + BATCH_RECORDS;

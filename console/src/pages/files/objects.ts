@@ -50,7 +50,7 @@ export async function listPage(bucket: string, withVersions: boolean, query: Que
 
 /** Everything below a folder, one page at a time. */
 export async function* allPages({ bucket, prefix }: Folder, withVersions: boolean, signal: AbortSignal): AsyncGenerator<Entry[]> {
-  for (let from: Query | undefined = {}; from; ) {
+  for (let from: Query | undefined = {}; from;) {
     const { entries, next }: Listed = await listPage(bucket, withVersions, { prefix, ...from }, signal);
     yield entries;
     from = next;

@@ -12,7 +12,7 @@ const UNFIT_FOR_XML = /[\p{Cc}\ufffe\uffff]/u;
 
 /** Each page is listed before the previous one is handed out, because the version that marks its start is about to be deleted. */
 async function* pagesOf(list: (from?: Query) => Promise<Listed>): AsyncGenerator<Entry[]> {
-  for (let page: Listed | undefined = await list(); page; ) {
+  for (let page: Listed | undefined = await list(); page;) {
     const following: Listed | undefined = page.next && (await list(page.next));
     yield page.entries;
     page = following;

@@ -31,7 +31,7 @@ export async function folderPage(start: Folder, showsDeleted: boolean, after: st
 }
 
 export async function* folderPages(start: Folder, showsDeleted: boolean, signal: AbortSignal): AsyncGenerator<ScannedPage> {
-  for (let after: string | undefined = ""; after !== undefined; ) {
+  for (let after: string | undefined = ""; after !== undefined;) {
     const { entries, last }: Page = await folderPage(start, showsDeleted, after, signal);
     yield { entries, examinedCount: entries.length };
     after = last;

@@ -198,7 +198,7 @@ const PAGE_EXTENTS = 1000;
 async function explain({ bucket, key, versionId }: ObjectId, signal: AbortSignal) {
   const query = { bucket, key, "version-id": versionId, limit: PAGE_EXTENTS };
   const all = await admin.get("explain", query, signal);
-  for (let offset = all.next_offset; offset !== undefined; ) {
+  for (let offset = all.next_offset; offset !== undefined;) {
     const page = await admin.get("explain", { ...query, offset }, signal);
     if (page.version_id !== all.version_id || page.etag !== all.etag || page.last_modified !== all.last_modified) {
       throw new Error("The file was replaced while its shards were checked.");
