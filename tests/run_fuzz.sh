@@ -14,7 +14,7 @@ if [[ ! $minutes =~ ^[1-9][0-9]*$ ]]; then
     echo "the minutes must be a whole number above 0" >&2
     exit 2
 fi
-cmake -G Ninja -S . -B build/fuzz -DCMAKE_C_COMPILER=clang -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCAIRN_SANITIZE=address \
+cmake -G Ninja -S . -B build/fuzz -DCMAKE_C_COMPILER=clang-22 -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCAIRN_SANITIZE=address \
     -DCAIRN_FUZZ=ON -DCMAKE_C_FLAGS=-fsanitize=fuzzer-no-link >/dev/null || exit 1
 names=()
 for source in tests/fuzz/*_fuzz.c; do

@@ -57,7 +57,7 @@ def records(printer: str, sources: tuple[str, ...]) -> list[list[str]]:
     """Compiles and runs a C program, and splits its output at ASCII record and unit separators."""
     with tempfile.TemporaryDirectory() as folder:
         program = os.path.join(folder, "rows")
-        subprocess.run(["cc", "-std=c11", "-D_GNU_SOURCE", "-I", ROOT, "-o", program, "-x", "c", "-", *sources], input=printer, text=True,
+        subprocess.run(["cc", "-std=c2x", "-D_GNU_SOURCE", "-I", ROOT, "-o", program, "-x", "c", "-", *sources], input=printer, text=True,
                        cwd=ROOT, check=True)
         printed = subprocess.run([program], capture_output=True, text=True, check=True).stdout
     return [row.split("\037") for row in printed.split("\036")[:-1]]

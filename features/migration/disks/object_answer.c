@@ -18,7 +18,7 @@ static struct slice text_cut(struct slice *rest, char separator)
 {
     const uint8_t *end = rest->len > 0 ? memchr(rest->data, separator, rest->len) : NULL;
     const struct slice before = end != NULL ? slice_of(rest->data, (size_t)(end - rest->data)) : *rest;
-    *rest = slice_skip(*rest, before.len + 1);
+    *rest = slice_skip(*rest, before.len + (end != NULL));
     return before;
 }
 

@@ -21,7 +21,7 @@ def compile_alone(path, flags):
     if content_cache.has_passed(key):
         return path, 0, ""
     source = f'#include "{path}"\n#include "{path}"\n'
-    run = subprocess.run(["cc", "-std=c11", "-D_GNU_SOURCE", '-DCAIRN_VERSION="0"', "-fsyntax-only", "-Wall", "-Wextra",
+    run = subprocess.run(["cc", "-std=c2x", "-D_GNU_SOURCE", '-DCAIRN_VERSION="0"', "-fsyntax-only", "-Wall", "-Wextra",
                           "-Wstrict-prototypes", "-Werror", "-x", "c", "-I", tree.ROOT, *flags, "-"],
                          input=source, text=True, capture_output=True)
     if run.returncode == 0 and cache_key(path) == key:

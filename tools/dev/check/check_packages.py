@@ -26,6 +26,14 @@ def headers(build):
                    if line.startswith("    /usr/") or line.startswith("    /opt/")})
 
 
+def compiler_folder(build):
+    """Where the build's compiler keeps its own headers. It need not be Debian's."""
+    cache = open(os.path.join(build, "CMakeCache.txt"), encoding="utf-8").read()
+    compiler = re.search(r"^CMAKE_C_COMPILER:\w+=(.+)$", cache, re.M).group(1)
+    out = subprocess.run([compiler, "-print-file-name=include"], capture_output=True, text=True, check=True).stdout
+    return os.path.dirname(os.path.realpath(out.strip())) + "/"
+
+
 def libraries(binary):
     out = subprocess.run(["readelf", "-d", binary], capture_output=True, text=True).stdout
     needed = set(re.findall(r"\(NEEDED\).*\[(.+)\]", out))
@@ -67,7 +75,8 @@ def main():
         sys.exit(77)
     names = listed()
     fine = names | depends(names)
-    paths = headers(build) + libraries(binary)
+    own = compiler_folder(build)
+    paths = [path for path in headers(build) if not path.startswith(own)] + libraries(binary)
     found = owners(paths)
     findings = []
     for path in paths:
