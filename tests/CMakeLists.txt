@@ -90,36 +90,30 @@ foreach(source ${fuzz_sources})
 endforeach()
 
 # Requests signed by botocore against our door.
-set(Python3_ROOT_DIR /usr) # Debian's python3-boto3 belongs to Debian's Python, and another may come first in PATH
-set(Python3_FIND_VIRTUALENV STANDARD)
-find_package(Python3 COMPONENTS Interpreter)
+set(test_python ${CMAKE_SOURCE_DIR}/tools/dev/python)
 add_executable(sigv4_verify clients/sigv4_verify.c)
 target_compile_options(sigv4_verify PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(sigv4_verify PRIVATE cairn_product)
 add_executable(auth_timing clients/auth_timing.c)
 target_compile_options(auth_timing PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(auth_timing PRIVATE cairn_product m)
-if(Python3_FOUND)
-    add_test(NAME sigv4_differential COMMAND ${Python3_EXECUTABLE}
-             ${CMAKE_CURRENT_SOURCE_DIR}/clients/sigv4_differential.py $<TARGET_FILE:sigv4_verify>)
-    set_tests_properties(sigv4_differential PROPERTIES TIMEOUT 120)
-endif()
+add_test(NAME sigv4_differential COMMAND ${test_python}
+         ${CMAKE_CURRENT_SOURCE_DIR}/clients/sigv4_differential.py $<TARGET_FILE:sigv4_verify>)
+set_tests_properties(sigv4_differential PROPERTIES TIMEOUT 120)
 
 # Random policies and requests: our engine against a second evaluator.
 add_executable(policy_verify iam/policy_verify.c)
 target_compile_options(policy_verify PRIVATE ${CAIRN_WARNINGS})
 target_link_libraries(policy_verify PRIVATE cairn_product)
 add_dependencies(unit_tests sigv4_verify policy_verify)
-if(Python3_FOUND)
-    add_test(NAME policy_differential COMMAND ${Python3_EXECUTABLE}
-             ${CMAKE_CURRENT_SOURCE_DIR}/iam/policy_differential.py $<TARGET_FILE:policy_verify>)
-    set_tests_properties(policy_differential PROPERTIES TIMEOUT 900 ENVIRONMENT PYTHONPATH=${CMAKE_SOURCE_DIR})
-endif()
+add_test(NAME policy_differential COMMAND ${test_python}
+         ${CMAKE_CURRENT_SOURCE_DIR}/iam/policy_differential.py $<TARGET_FILE:policy_verify>)
+set_tests_properties(policy_differential PROPERTIES TIMEOUT 900 ENVIRONMENT PYTHONPATH=${CMAKE_SOURCE_DIR})
 
 # What `make test` builds. A name in slow.txt that is no test is an error.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS slow.txt)
 file(STRINGS slow.txt slow_names REGEX "^[a-z0-9_]+$")
-if(NOT CAIRN_FUZZ AND Python3_FOUND)
+if(NOT CAIRN_FUZZ)
     set_tests_properties(${slow_names} PROPERTIES LABELS slow)
 endif()
 get_target_property(quick_names unit_tests MANUALLY_ADDED_DEPENDENCIES)

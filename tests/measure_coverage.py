@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Reports the lines and branches of the product that tests reach, by folder. This is `make coverage`.
 
 It runs the C tests, which are called "unit" here, and the short suites that test the ordinary program. The report is in
@@ -99,15 +99,15 @@ def write_report() -> None:
     shutil.rmtree(REPORT, ignore_errors=True)
     REPORT.mkdir()
     merged = REPORT / "counts.profdata"
-    subprocess.run(["llvm-profdata", "merge", "--sparse", *COUNTS.glob("*.profraw"), f"--output={merged}"], check=True)
+    subprocess.run(["llvm-profdata-22", "merge", "--sparse", *COUNTS.glob("*.profraw"), f"--output={merged}"], check=True)
     # The program holds only the objects that something refers to. The tests' library holds all but main.c.
     inputs = [str(BUILD / "cairn"), f"--object={BUILD}/tests/libcairn_shared.so", f"--instr-profile={merged}",
               f"--compilation-dir={ROOT}", "--ignore-filename-regex=^/usr/|/build/coverage/"]
-    lcov = subprocess.run(["llvm-cov", "export", "--format=lcov", *inputs], stdout=subprocess.PIPE, text=True, check=True).stdout
+    lcov = subprocess.run(["llvm-cov-22", "export", "--format=lcov", *inputs], stdout=subprocess.PIPE, text=True, check=True).stdout
     sources = list(read_lcov(lcov.splitlines()))
     if not any(source.totals["LH"] for source in sources) or not all(os.path.isfile(source.path) for source in sources):
         sys.exit("llvm-cov reports no line as reached, or names files that do not exist")
-    subprocess.run(["llvm-cov", "show", "--format=html", "--show-branches=count", f"--output-dir={REPORT}/html", *inputs], check=True)
+    subprocess.run(["llvm-cov-22", "show", "--format=html", "--show-branches=count", f"--output-dir={REPORT}/html", *inputs], check=True)
     (REPORT / "folders.md").write_text(table_of(sources), encoding="utf-8")
     (REPORT / "unreached.txt").write_text("".join(f"{source.path}: {name}()\n" for source in sources for name in source.unreached),
                                           encoding="utf-8")

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Runs the suites of identities, keys, replication, migration, tiering, tenants and the console's APIs under a sanitizer.
 
 usage: tests/sanitized.py asan|tsan --list

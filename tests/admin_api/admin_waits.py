@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Admin commands that wait for the gateways' caches do not hold up other commands.
 
 Nothing here measures time. A case that needs two commands to overlap repeats until they have, and checks the result of every round.

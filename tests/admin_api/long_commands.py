@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Admin commands whose work grows with the data run beside the admin thread, and stop when their caller leaves.
 
 Nothing here measures time. The servers record how each command ended, and how much metadata it read on the admin thread.

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The OpenAPI description of the admin API: it is served, it is valid, and every route behaves as it says.
 
     tests/admin_api/openapi.py [CASE...]

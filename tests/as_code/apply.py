@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn apply` against a real server: what the file names comes to be, as S3 and the other verbs see it, and a second run does nothing.
 
     tests/as_code/apply.py

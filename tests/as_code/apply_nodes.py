@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn apply` with machines (machines.py): deploy/as-code/cairn.yaml as it stands makes a cluster, though the first run is killed. Then,
 while objects are written, the cluster grows and shrinks by edits of that file. Needs root.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The examples of deploy/as-code for OpenTofu and Ansible, run as they stand: each companion of the bucket acts, and a second run changes
 nothing. OpenTofu and its provider come from conda-forge, 350 MB; no registry of providers is asked.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The examples of deploy/as-code for IAM, run as they stand by a tenant: what they make acts, a second run changes nothing, and they take
 it all away again.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Backups of a cluster's metadata into a bucket of another server, and what comes back from one when all voters are lost.
 
     tests/backup/backup.py [CASE...]

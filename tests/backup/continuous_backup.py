@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The metadata backup on the storage nodes, as the status, the metrics and the disks show it."""
 import random
 import time

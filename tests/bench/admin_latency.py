@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Measures how long `cairn status` takes in a cluster beside each of the slowest admin commands.
 
 The exit status is 1 if one call of the new program takes longer than the target.

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Benchmark: one client reads an object that is not in the page cache, range by range. The programs take turns.
 
     tests/bench/bench_ranges.py real|mock PROGRAM...

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn bench` with HTTPS, multipart uploads and ranges: against a real server, and against a mock that gives wrong responses."""
 import contextlib
 import http.server

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Starts Cairn on the drives of a stopped MinIO, and measures the time to the first GET, the peak memory, and the import's rate beside
 that of an import over S3 from the same MinIO.
 

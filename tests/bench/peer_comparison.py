@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The arithmetic of `make bench-peers` on invented samples, and its checks against a real server."""
 import contextlib
 import xml.etree.ElementTree

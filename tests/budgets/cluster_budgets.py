@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What PUTs and GETs cost all processes of a cluster together, in copies, checksums, system calls and bytes through sockets.
 
     pytest --suite=cluster_budgets

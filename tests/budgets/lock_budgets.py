@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The process-wide locks that one PUT and one GET take in `cairn server` and in a gateway, against the budget below.
 
     tests/budgets/lock_budgets.py [WORD...]      only the rows that hold each WORD: lock_budgets.py GET 4KiB

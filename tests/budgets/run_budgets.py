@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What one PUT and one GET cost the server, in counts that no load and no slow machine changes, against the written budget.
 
     tests/budgets/run_budgets.py [WORD...]      only rows of budgets.txt that hold each WORD: run_budgets.py PUT 4KiB

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The gateway's cache, and Varnish, nginx and haproxy before a gateway (docs/reference/serve.md).
 
     tests/caching/run_edge.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The checker of histories against histories whose verdict is known, and against every order of small random ones.
 
     tests/chaos/linear_test.py [CASE...]

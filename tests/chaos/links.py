@@ -2,7 +2,7 @@
 
 Faults overlap, and each is mended by itself: a link has the worst harm of those that still befall it.
 """
-import multiprocessing
+from tests.harness.process import FORKING
 
 # Harms, the worst last. Who carries them out (stream_links.py, packet_links.py) says what each is there.
 DELAY = "delay"  # DELAY_S later
@@ -24,8 +24,8 @@ class Links:
 
     def __init__(self, carry, *more):
         self.faults, self.count = {}, 0
-        self.pipe, theirs = multiprocessing.Pipe()
-        self.process = multiprocessing.Process(target=self.begin, args=(carry, self.pipe, theirs, more), daemon=True)
+        self.pipe, theirs = FORKING.Pipe()
+        self.process = FORKING.Process(target=self.begin, args=(carry, self.pipe, theirs, more), daemon=True)
         self.process.start()
         theirs.close()
 

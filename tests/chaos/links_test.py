@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Each harm does to a link what links.py says, on loopback and between namespaces; and the shapes of partitions.
 
     tests/chaos/links_test.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """How long a cluster of processes takes to rebuild a lost node, and what a client notices of it.
 
     tests/chaos/repair_speed.py [--nodes 7] [--lost-mib 128] [--mbit 1000] [--client]

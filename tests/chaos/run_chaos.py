@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Chaos: a real cluster under load while processes are killed, stopped and cut off from each other, system calls fail, clocks are
 wrong, a disk is full, wiped, damaged or in the wrong machine, and nodes come and go; then everything is healed, and what the clients
 saw must be in order.
@@ -14,7 +14,6 @@ import argparse
 import collections
 import concurrent.futures
 import json
-import multiprocessing
 import os
 import secrets
 import shutil
@@ -27,6 +26,7 @@ from tests.chaos.chaos_cluster import ChaosCluster
 from tests.chaos.workload import BUCKET, NO_ANSWER, Odd, Worker, run_worker
 from tests.harness import scratch
 from tests.harness.counter import Counter, NeedsPrivilege, Skip, true
+from tests.harness.process import FORKING
 from tests.harness.s3http import S3, Broken
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
@@ -125,8 +125,8 @@ class Run:
         plan = {"seed": options.seed, "gateways": self.gateways, "access": self.shown["access_key"],
                 "secret": self.shown["secret_key"], "files": self.files, "start": start, "epoch_s": 6.0, "pause_s": 0.04,
                 "archive_bytes": 40 << 20 if options.seconds < 600 else 120 << 20}
-        stop = multiprocessing.Event()
-        workers = [multiprocessing.Process(target=run_worker, args=(number, plan, stop)) for number in range(options.workers)]
+        stop = FORKING.Event()
+        workers = [FORKING.Process(target=run_worker, args=(number, plan, stop)) for number in range(options.workers)]
         for worker in workers:
             worker.start()
         try:

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The command line as a person uses it: help, synonyms, spellings of buckets and durations, warnings, and completion in real shells."""
 import json
 import os

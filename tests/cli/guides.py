@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Types the commands that the guides show as "$ command", and compares their output with the page's.
 
     tests/cli/guides.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn bucket allow`, `deny` and `grants` with folders and the public, against a real server. relay() is a mock of the network.
 
     tests/cli/object_grants.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn mv`, and `cairn cp` within the store, against a real server. relay() is a mock of the network.
 
     tests/cli/object_moves.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn du`, `find`, `stat` and `bucket versioning`, and `cairn rm` with several keys, against a real server.
 
     tests/cli/object_queries.py [CASE...]

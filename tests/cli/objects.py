@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The commands of docs/guides/quick-start.md against a real server: cp, cat, ls, rm, share, buckets, rights and rules.
 
     tests/cli/objects.py [CASE...]

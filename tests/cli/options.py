@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Every option that a --help text or the documentation gives for a command is accepted by that command.
 
 Each option is followed by one that does not exist, so no command gets as far as doing anything.

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Profiles, and which store a command talks to (docs/reference/quick-start.md)."""
 import hashlib
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn status` under real faults: it is one screen, names the cause first, and says what a client experiences.
 
     tests/cli/status_screen.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Files as people type them give the intended result, or a refusal that names the cause (docs/reference/input-files.md)."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What an operator asks of a running system, of `cairn server` and of a cluster alike, with real processes: durability, fsck, trace,
 support bundle.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What applications and their proxies send and expect, beyond the SDKs' plain calls.
 
     tests/clients/applications.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Every operation of the core through botocore. Run by client_boto3.py with CAIRN_ENDPOINT and keys in the environment.
 
     boto_cases.py boto3      Debian's boto3

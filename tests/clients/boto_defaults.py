@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What botocore signs when nobody tells it how: URLs and forms of every addressing style. Run by client_boto3_defaults.py, with
 CAIRN_ENDPOINT, keys and CAIRN_DOMAIN, a base domain of the server, in the environment.
 

@@ -5,7 +5,6 @@ import http.client
 import json
 import os
 import subprocess
-import sys
 import urllib.parse
 
 from tests.clients.client_awscli_current import folder
@@ -35,7 +34,7 @@ class Cli:
         self.write("config", "[default]\ns3 =\n    signature_version = s3v4\n")  # version 1 would presign with version 2 signatures
         env = dict(server.client_environment(), PYTHONPATH=folder(), AWS_MAX_ATTEMPTS="1",
                    AWS_CONFIG_FILE=os.path.join(self.work, "config"))
-        self.session = subprocess.Popen([sys.executable, os.path.join(HERE, "awscli_session.py")], env=env, cwd=self.work, text=True,
+        self.session = subprocess.Popen(["/usr/bin/python3", os.path.join(HERE, "awscli_session.py")], env=env, cwd=self.work, text=True,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
     def command(self, *arguments):

@@ -8,7 +8,7 @@ from tests.harness.process import run as execute
 from tests.harness.pypi import environment
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-PACKAGES = ["boto3==1.45.8"]
+PACKAGES = ["boto3==1.45.15"]
 
 
 def run(server, counter):

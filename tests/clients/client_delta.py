@@ -9,7 +9,7 @@ from tests.harness.process import run as execute
 from tests.harness.pypi import environment
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-PACKAGES = ["deltalake==1.6.6", "arro3-core==0.9.1"]
+PACKAGES = ["deltalake==1.8.0", "arro3-core==0.9.1"]
 WRITERS, COMMITS = 6, 15
 REFUSED = r'cairn_s3_requests_total\{operation="PutObject",status="4xx"\}'
 

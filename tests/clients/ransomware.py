@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Types docs/guides/recipes.md against a new server, and misuses the page's key between the backup and the recovery.
 
     tests/clients/ransomware.py

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Types each recipe of docs/reference/recipes.md with the real program, and reads back what it stored.
 
     tests/clients/recipes.py [--list | NAME...]

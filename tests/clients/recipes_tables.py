@@ -27,7 +27,7 @@ def check_parquet_is_stored(recipe, bucket):
 
 
 def clickhouse(recipe):
-    python = os.path.join(pypi.environment("chdb", ["chdb-core==26.9.0"]), "python3")
+    python = os.path.join(pypi.environment("chdb", ["chdb-core==26.12.0"]), "python3")
     recipe.make_bucket("clickhouse")
 
     def sql(folder, statements):
@@ -40,7 +40,7 @@ def clickhouse(recipe):
 
 
 def duckdb(recipe):
-    python = os.path.join(pypi.environment("duckdb-s3fs", [*client_duckdb.PACKAGES, "s3fs==2026.9.0"]), "python3")
+    python = os.path.join(pypi.environment("duckdb-s3fs", [*client_duckdb.PACKAGES, "s3fs==2027.1.0"]), "python3")
     recipe.make_bucket("duckdb")
     recipe.export_keys()
     start = recipe.next_block() + 'duckdb.sql("SET autoinstall_known_extensions = false")\n'  # it must download nothing

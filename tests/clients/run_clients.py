@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Real S3 clients against a server of their own, on free ports, fresh directories and random keys.
 
     tests/clients/run_clients.py [--cluster] [--list | NAME...]      NAME as in client_NAME.py; default: those of ORDER

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Veeam's Smart Object Storage API against real servers. Veeam itself does not run: these requests imitate it.
 
     tests/clients/veeam.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A cluster of real processes on loopback, made by deploy/local-cluster: joining and what is refused, loss of nodes, gateways
 and the voter, the way back to full strength.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn cluster init --from DIR...`: the data set of a `cairn server` becomes a cluster.
 
     tests/cluster/convert.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What operators and load balancers see of a process that is cut off from its cluster.
 
     tests/cluster/cut_off.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Disks of a running cluster, by command: replaced, added, drained and removed, while every process stays up.
 
     tests/cluster/disks.py [CASE...]

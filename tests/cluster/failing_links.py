@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The status names the links that a proxy cuts, and no others.
 
     tests/cluster/failing_links.py [CASE...]

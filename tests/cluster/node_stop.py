@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A storage node is stopped during an upload.
 
     tests/cluster/node_stop.py [CASE...]

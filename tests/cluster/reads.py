@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Reads at followers and stand-bys, with real processes: who answers, that it is never old, and that a follower may hang.
 
     tests/cluster/reads.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The procedures of docs/reference/separate-roles.md, run as they are written, on one cluster.
 
     tests/cluster/runbooks.py [CASE...]

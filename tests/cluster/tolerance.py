@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What the status says may fail, crowded and narrow stripes, and the durability rule.
 
     tests/cluster/tolerance.py [CASE...]

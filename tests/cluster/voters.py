@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Several metadata voters, real processes on loopback: the leader is killed, ended, stopped under writers; voters join, are
 promoted and removed; a majority goes and comes back; all are asked the same.
 

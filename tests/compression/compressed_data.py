@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The jobs that compress and expand, the reports of the saving, and compressed data through repair, moves and recovery.
 
     tests/compression/compressed_data.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The settings for compression, and every path on which new data is written.
 
     tests/compression/compressed_writes.py [CASE...]

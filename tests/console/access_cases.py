@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The console's pages for access and for a user's own keys. Operators use the admin API, and tenants use IAM and KMS."""
 import json
 

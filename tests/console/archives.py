@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A folder as one ZIP archive, read back by Python's zipfile.
 
     tests/console/archives.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Measures the console in Chromium against a real server: the tab's memory during uploads, and its frames and searches in a huge folder.
 It also compares the renaming of a folder with `cairn mv`.
 

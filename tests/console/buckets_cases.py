@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The console's bucket pages. Each change is made in the browser, and its effect is read through the API."""
 import http.server
 import json

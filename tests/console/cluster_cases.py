@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """An operator's work in the console: finding and repairing a lost disk, draining, jobs, the trace and the audit log."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The console where it is deployed: behind mapped ports and proxies, under a rate limit, without a leader, and in an odd locale.
 
     tests/console/deployment_cases.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Edits that lose no work: conditions on revisions, and previews of draft lifecycle rules.
 
     tests/console/edits.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The console's main path in Firefox, with a self-signed certificate.
 
     tests/console/firefox_cases.py [CASE...]

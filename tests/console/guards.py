@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Failed sign-ins on every protocol, the console under a rate limit, and explicit Denies. The directory is a real slapd.
 
     tests/console/guards.py [CASE...]

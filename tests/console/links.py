@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Share links without a browser: their list, their revocation, and what a later bucket of the same name gets.
 
     tests/console/links.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The everyday tasks of the Files page, each as root, as a tenant's administrator and as a user with one prefix."""
 import dataclasses
 import datetime

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The migration page in a browser, with a second Cairn as the source. One case writes an archive in the form of MinIO's export.
 
     tests/console/migration_cases.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Renaming, moving and copying in the Files page. Faults of the network are mocks in the browser; the server is real."""
 import base64
 import datetime

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """ListPlaces and CheckPublic of the console, compared with what real requests experience.
 
     tests/console/places.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The server side of the console, without a browser. The directory is a real slapd, and the OpenID Connect issuer is a mock.
 
     tests/console/port.py [CASE...]

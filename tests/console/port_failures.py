@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The server side of the console while the store is in trouble or half upgraded.
 
     tests/console/port_failures.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Previews on the Files page. Chromium and DuckDB write the sample files."""
 import gzip
 import subprocess

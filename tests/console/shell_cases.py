@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Signing in and out, the life of a session, and the frame around the console's pages.
 
     tests/console/shell_cases.py [CASE...]

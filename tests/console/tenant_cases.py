@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What root, a tenant's administrator and a user with one prefix see of an account's storage in the console."""
 from types import SimpleNamespace
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Storage classes, archived files and their cost in a browser, with a second Cairn as the remote.
 
     tests/console/tiering_cases.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Uploads from the Files page. Faults of the network are mocks in the page; the server is real."""
 import random
 from pathlib import Path

@@ -6,13 +6,13 @@ last acknowledged request left, or what a request whose answer never came would 
 """
 import hashlib
 import json
-import multiprocessing
 import os
 import re
 import time
 from pathlib import Path
 
 from tests.durability.faults_common import Broken, MIB, S3, Server, ServerFailed, seeded, size_of, true
+from tests.harness.process import FORKING
 from tests.harness.waiting import until
 
 WRITERS = 4
@@ -105,10 +105,10 @@ def run(counter, rounds, disks=6):
     expected = Expected()
 
     def one_round(number):
-        stop = multiprocessing.Event()
+        stop = FORKING.Event()
         writers = []
         for w in range(WRITERS):
-            process = multiprocessing.Process(target=writer, args=(
+            process = FORKING.Process(target=writer, args=(
                 server.port, server.access, server.secret, w, source.getrandbits(48), journal(w), stop), daemon=True)
             process.start()
             writers.append(process)

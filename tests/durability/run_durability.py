@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Durability: kills, lost disks, full disks, flipped bits, failed system calls. Fails on any loss.
 
     tests/durability/run_durability.py [--kill-rounds N] [--long] [NAME...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Jobs on sealed objects: class moves without a key, copies, `batch reencrypt`, and what the store writes itself.
 
     tests/encryption/jobs.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Jobs on sealed objects, the cases that wait: kill -9 in a rotation, salvage, clients beside a job, a cluster, and speed.
 
     tests/encryption/jobs_long.py [CASE...]

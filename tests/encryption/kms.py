@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The built-in KMS by its protocol (boto3), its verbs and S3; a second Cairn as the key service of the first.
 
     tests/encryption/kms.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The credentials at rest, against the real binary: shares over directories and voters, key files, a key service, kill -9 while any of
 it changes; and where secrets must not turn up.
 

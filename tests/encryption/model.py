@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Writes, copies, copies ranges, renames, rewraps, rotates, moves and restarts at random; every read is compared with a plain model.
 
     tests/encryption/model.py [CASE...]

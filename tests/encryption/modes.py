@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Every mode of encryption through S3: what answers say, what is refused, and what lies on the disks.
 
     tests/encryption/modes.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Sealed objects at other stores (docs/guides/replicate.md, docs/guides/sites.md): two real servers.
 
     tests/encryption/partners.py [CASE...]

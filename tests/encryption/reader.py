@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """docs/formats say it all: open_object.py, which knows nothing else, opens what a server has sealed.
 
     tests/encryption/reader.py

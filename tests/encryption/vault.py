@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A real Vault (conda-forge) as the key service, over TLS: its token ending, sealed, gone, its key rotated.
 
     tests/encryption/vault.py [CASE...]

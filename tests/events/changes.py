@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The feed of a bucket's changes: `cairn changes`, the S3 port, and the consumer that docs/reference/events.md shows.
 
     tests/events/changes.py [CASE...]
@@ -10,13 +10,14 @@ import json
 import os
 import re
 import subprocess
+import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.harness.paths import binary
 from tests.harness.ports import free_port
-from tests.harness.server_world import ROOT, Skip, equal, has, run_cases, true
+from tests.harness.server_world import ROOT, equal, has, run_cases, true
 from tests.harness.waiting import until
 from tests.quotas.quota_world import user
 
@@ -155,9 +156,7 @@ def a_gap_is_never_silent(world):
 
 def the_consumer_of_the_manual(world):
     """It is killed again and again while keys are written."""
-    python = "/usr/bin/python3"
-    if subprocess.run([python, "-c", "import botocore"], capture_output=True, check=False).returncode != 0:
-        raise Skip("no botocore")
+    python = sys.executable
     with open(os.path.join(ROOT, "docs", "reference", "events.md"), encoding="utf-8") as page:
         source = re.search(r"```python\n(.*?)```", page.read(), re.DOTALL).group(1)
     true(len(source.strip().splitlines()) <= 10, "it has more than ten lines")

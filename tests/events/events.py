@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Event notification with real processes and real webhooks. Brokers: run_brokers.py.
 
     tests/events/events.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Each kind of target against the real thing (`make brokers`): with TLS and passwords, wrong ones too, and 10,000 events through faults.
 
     tests/events/run_brokers.py [CASE...]

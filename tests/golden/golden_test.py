@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The data of every release that has a set here, taken up by the program of today: started, listed, read to the last byte,
 written to, started again.
 

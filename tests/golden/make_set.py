@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Makes the golden set of a release: tests/golden/COMMIT with a manifest, the directories of a `cairn server`, those of a cluster,
 a backup of that cluster's metadata, the directories of a cluster that one voter of an older program, OLDER, holds at its level, and those
 of three machines of `cairn server --cluster`.

@@ -1,6 +1,7 @@
 """Runs client programs; tells apart a program that is missing from one that fails."""
 import contextlib
 import glob
+import multiprocessing
 import os
 import shutil
 import signal
@@ -12,6 +13,7 @@ from tests.harness.counter import Skip
 from tests.harness.waiting import until
 
 TAIL = 3000
+FORKING = multiprocessing.get_context("fork")  # workers inherit sockets and closures, which the default method cannot pass on
 
 
 def need(program):

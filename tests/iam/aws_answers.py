@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Fields and error codes of IAM and STS that programs written for AWS rely on."""
 import datetime
 import http.client

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Keys on the word of others: a mock of an OpenID Connect issuer, a real slapd, client certificates; `cairn idp` and `cairn login`.
 
     tests/iam/federation.py [CASE...]
@@ -70,7 +70,8 @@ def only_what_the_issuer_has_signed_for_us_counts(world):
             (by_hand({"alg": "ES256", "kid": "p256"}, lambda _: bytes(64)), "signature"),
             (by_hand({"alg": "ES256"}, lambda _: b"x", '{"sub": "a", "sub": "b"}'), "not a JSON Web Token"),
             ("a.b.c.d", "not a JSON Web Token"),
-            (issuer.token("ES256", "rsa", issuer.keys["p256"]), "no key"), (issuer.token("ES256", "p384"), "no key"),
+            (issuer.token("ES256", "rsa", issuer.keys["p256"]), "no key"),
+            (issuer.token("ES256", "p384", issuer.keys["p256"]), "no key"),
             (issuer.token(kid="new", key=stranger, header={"jwk": jwk_of("new", stranger), "jku": issuer.url + "/jku"}), "no key"),
             (issuer.token(key=stranger), "signature"), (issuer.token(header={"crit": ["x"]}), "critical"),
             (issuer.token(aud="theirs"), "audience"), (issuer.token(aud=None), "audience"),

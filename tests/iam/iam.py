@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The IAM API with boto3: each action, its errors, and tenants who see only their own.
 
     tests/iam/iam.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Users, access keys, policies and groups, made by admin verbs and used at the S3 port, of `cairn server` and of a cluster.
 
     tests/iam/identities.py [CASE...]

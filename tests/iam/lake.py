@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Writers of Iceberg tables with the keys of a role's session that is limited to a prefix, as a catalog hands them out.
 
     tests/iam/lake.py [CASE...]

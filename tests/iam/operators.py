@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Operators at the admin port, roles, accounts and sessions on the command line, last use, the access report, MinIO's service accounts.
 
     tests/iam/operators.py [CASE...]

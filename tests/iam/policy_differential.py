@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Differential test of policies: random policies and requests, made so that they often match, are decided by our engine and by
 the reference evaluator. Usage: policy_differential.py path/to/policy_verify [count [seed]]."""
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Groups that are many, left out or spelled differently: with a real slapd, and a mock issuer whose tokens are shaped as Entra ID's."""
 import json
 import os

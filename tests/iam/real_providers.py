@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Real issuers and clients: Keycloak (from Maven), a kube-apiserver and MinIO's mc (from conda-forge), slapd.
 
     tests/iam/real_providers.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """AssumeRole with boto3: whom a role trusts, what its sessions may, and when they end.
 
     tests/iam/roles.py [CASE...]

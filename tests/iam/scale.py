@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Many identities and many sessions in one `cairn server`: its start, its memory, and the first and later requests of each.
 
     tests/iam/scale.py [USERS [SESSIONS [SECONDS]]]     default: 100,000 and 10,000; no more users are made after SECONDS

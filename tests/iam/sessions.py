@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Temporary keys of users and of root, and the Query protocol itself, with boto3.
 
     tests/iam/sessions.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Inventories: what their files say, when they come, where they may go, and kill -9 of who writes one; and as the list of a batch.
 
     tests/jobs/inventory.py [CASE...]

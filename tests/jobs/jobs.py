@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Jobs that an operator begins: what each kind does and leaves alone, lists, reports, and kill -9 of whoever works on one.
 
     tests/jobs/jobs.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Lifecycle rules act, on days of a few seconds: they take what they name, never what is locked, not too early, once.
 
     tests/jobs/lifecycle.py [CASE...]

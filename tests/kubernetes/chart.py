@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The Helm chart without a Kubernetes: linted, rendered, contradictions refused; and the verbs that its pods run, on real processes.
 
     tests/kubernetes/chart.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The COSI driver, called directly and from a real control plane: make cosi-test. Words as arguments choose cases by name.
 
 The plane has no nodes. The chart is installed for its objects and rights; driver, sidecar and controller run as processes

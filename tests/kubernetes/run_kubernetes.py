@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The chart on a real Kubernetes of four machines, as docs/reference/separate-roles.md tells it, with a load through every change.
 
     tests/kubernetes/run_kubernetes.py [CASE...]        (CAIRN_IMAGE=FILE takes an image that is there)

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Velero backs a namespace up into `cairn server` and restores it, on a real control plane: make velero-test.
 
 It is installed as docs/guides/recipes.md says. The plane has no nodes, so Velero's server and its plugin for AWS run as

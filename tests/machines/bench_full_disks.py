@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Measures nearly full stores under random overwrites. CAIRN_BINARY names another program.
 
 writes: the bytes that one disk's device receives for each shard byte, with metadata and the file system's journal.

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Measures what one bad machine of four costs the clients of the other three gateways, with separate roles.
 
 Each gateway has two clients, which write and read 256 KiB three times a second and never retry. They must see no error, wait less

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Compares the rate of small PUTs with one --metadata-dir on each of three machines, and with two. CAIRN_BINARY names another program.
 
 The directories are separate file systems in memory. Each of their syncs is delayed, which models devices that work in parallel.

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Measures how soon machines of `cairn server --cluster` serve S3, and what an idle one uses. CAIRN_BINARY names another program.
 
 The time runs from the last machine's start until a PUT has succeeded through each. Memory is the sum of the resident sets of a machine's

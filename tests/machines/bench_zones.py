@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What distance costs six machines in three zones that are 10 ms apart. The client is in another zone than the leader. It needs root."""
 import statistics
 import time

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Draws faults for a cluster of a few machines under load. Acknowledged writes must survive the loss of any one machine, and the
 status must agree with what clients experience.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Voters of `cairn server --cluster` that mirror their logs over the disks of their machines. CAIRN_BINARY names another program.
 
     tests/machines/mirror_cases.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Machines of `cairn server --cluster` on networks that are ordinary but awkward, and with things that come late at a start.
 
     tests/machines/network_cases.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Counts the bytes between machines for each lost byte, when one machine of three is replaced. CAIRN_BINARY names another program.
 
 With 4+2 on two disks each, the least is 2: four shards are read for the two that were lost. Everything on the cluster's links counts,

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Machines of `cairn server --cluster` that return from snapshots. CAIRN_BINARY names another program.
 
     tests/machines/rollback_cases.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A file system shuts down under a running server, and is unmounted, repaired and mounted again. CAIRN_BINARY names another program.
 
     tests/machines/run_dead_disks.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The cases of directory_cases.py. CAIRN_BINARY names another program.
 
     tests/machines/run_directories.py [--list | CASE...]

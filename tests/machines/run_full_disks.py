@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Stores whose disks are 85% full take overwrites without end. CAIRN_BINARY names another program.
 
     tests/machines/run_full_disks.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Fixed cases on clusters of a few machines. CAIRN_BINARY names another program.
 
     [CAIRN_TEST_FORM=cluster|roles] tests/machines/run_machines.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn speedtest` on clusters of both kinds. So that one run covers both, two cases have separate roles as their default."""
 import json
 import os

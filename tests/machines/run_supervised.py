@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Cases on clusters whose machines each run `cairn server --cluster`. CAIRN_BINARY names another program.
 
     tests/machines/run_supervised.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Machines of the first release with `cairn server --cluster`, beside those of this build. CAIRN_OLD_BINARY saves building it.
 
     tests/machines/run_supervised_upgrade.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Cases on machines of `cairn server --cluster` that answer, but do not work. CAIRN_BINARY names another program.
 
     tests/machines/run_verdicts.py [--list | CASE...]

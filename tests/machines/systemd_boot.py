@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Three machines that boot real systemd and run the shipped cairn-server.service, with disks and addresses that come late.
 
     tests/machines/systemd_boot.py [--list | CASE...]

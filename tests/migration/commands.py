@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn migrate` as an operator uses it: the plan, the settings of buckets, refusals, and each way to end a migration.
 
     tests/migration/commands.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The jobs that copy and verify a bucket: from a real MinIO, Cairn and SeaweedFS, and from a mock that answers wrongly."""
 import base64
 import concurrent.futures

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Migrates an object from a real MinIO that is too large for one PUT. It needs 15 GiB of disk space."""
 import os
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Cairn starts on the drives that a real MinIO has written, and must answer as that did.
 
     tests/migration/minio_drives.py [--list | CASE...]

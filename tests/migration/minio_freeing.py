@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The status of an import from MinIO's drives, and `cairn migrate reclaim`, also on a full disk and with a crash at each step.
 
     tests/migration/minio_freeing.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Applications use Cairn while a migration is paused, so nothing arrives unless a request fetches it."""
 import base64
 import hashlib

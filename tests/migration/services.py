@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Other services as sources and as tiers: real Ceph RGW, Garage, MinIO and SeaweedFS servers, and MOCKS of AWS, Google, B2 and R2."""
 import concurrent.futures
 import dataclasses

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Migrates a real MinIO into a cluster while clients read, list and write through Cairn, and a model checks every answer. Both gateways,
 the leader and the source are killed during the copy. At the end nothing may differ, and restic must read its repository with its old keys.
 

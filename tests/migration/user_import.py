@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn migrate users` (docs/reference/from-minio.md). One case uses a real MinIO; the others write archives in its format.
 
     tests/migration/user_import.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A migration never certifies a loss: whatever a MOCK source does wrong, the result equals the model or `finish` refuses.
 
 MIGRATION_SEED=N repeats a run. The default is a random seed.

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Version ids and ETags of a real MinIO after its migration: wherever Cairn prints, parses or copies them."""
 import json
 import os

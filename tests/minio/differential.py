@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Gives a real MinIO and Cairn in exact mode the same random policies through mc, and sends both the same random requests.
 
 Half of a seed's requests go to a fresh Cairn, and half to one that MinIO was migrated to. Cairn may never allow more. Any other difference

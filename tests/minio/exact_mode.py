@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """--compat minio-exact and its bucket settings, where they meet other features. differential.py compares access with a real MinIO."""
 import base64
 import hashlib

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Who comes from MinIO changes the name of the program: its command line, its variables, its paths for health and metrics, its buckets and
 users of the first start; and the afternoon of docs/guides/from-minio.md, typed.
 

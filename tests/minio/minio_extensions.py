@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """MinIO's extensions to S3 (docs/reference/minio-extensions.md), with the real mc and minio-py, and a real MinIO as the control."""
 import base64
 import gzip
@@ -49,7 +49,7 @@ def mc(store, *words, works=True):
 
 
 def minio_py(store, program):
-    python = os.path.join(environment("minio-py", ["minio==7.2.15"]), "python3")
+    python = os.path.join(environment("minio-py", ["minio==7.2.20"]), "python3")
     start = "import io, minio, sys\nfrom minio.commonconfig import SnowballObject\nclient = minio.Minio(*sys.argv[1:], secure=False)\n"
     command = [python, "-c", start + program, f"127.0.0.1:{store.port}", *store.keys]
     return subprocess.check_output(command, env=store.world.environment({}), text=True)

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Start scripts and applications written for MinIO, with its real mc and minio-py; --compat; policies and events written for AWS.
 
     tests/minio/minio_scripts.py [CASE...]
@@ -299,7 +299,7 @@ def a_buckets_cors_rules_win(world):
 
 
 def minio_py_writes_under_default_retention(world):
-    python = os.path.join(environment("minio-py", ["minio==7.2.15"]), "python3")
+    python = os.path.join(environment("minio-py", ["minio==7.2.20"]), "python3")
     program = "import io, minio, sys; minio.Minio(*sys.argv[1:], secure=False).put_object('locked', 'k', io.BytesIO(b'x'), 1)"
     for mode in ("aws", "minio"):
         up = start(world, "--compat", mode)

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Start commands, volumes and variables that were written for MinIO, on a single server and in a cluster.
 
     tests/minio/minio_starts.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What tools that manage and watch MinIO rely on: mc, Ansible, Prometheus, and the answers that admin clients match.
 
     tests/minio/minio_tools.py [CASE...]

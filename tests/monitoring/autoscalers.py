@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A real API server of Kubernetes takes the examples for KEDA and the HPA, strictly, with KEDA's own schema. Nothing is scaled.
 
     tests/monitoring/autoscalers.py

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What `cairn support dashboards` writes, without a Prometheus that runs: promtool, the form of dashboards, names of metrics, runbooks.
 
     tests/monitoring/files.py [CASE...]

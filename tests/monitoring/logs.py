@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Access logs and the audit (docs/reference/monitor.md) with real processes.
 
     tests/monitoring/logs.py [CASE...]

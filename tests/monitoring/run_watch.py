@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A real Prometheus scrapes real stores: panels have numbers after load, alerts are silent then, and each fires in a staged fault.
 
     tests/monitoring/run_watch.py [CASE...]

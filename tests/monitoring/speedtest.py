@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn speedtest` on a single server. tests/machines/run_speedtest.py has the clusters."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn top` in a real terminal (tmux) of 80 columns, on a real cluster that is used and loses processes.
 
     tests/monitoring/top.py

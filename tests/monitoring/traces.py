@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """OpenTelemetry traces: through gateway, storage nodes and voter of a real cluster; a collector that is away, or says no.
 
     tests/monitoring/traces.py [--real] [CASE...]

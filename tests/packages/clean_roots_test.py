@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The README's two commands on a clean Debian, typed by a user who is not root and has sudo. They run in a clone of the last commit.
 
     tests/packages/clean_roots_test.py [--list | CASE...]

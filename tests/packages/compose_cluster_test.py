@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Runs deploy/compose-cluster with `docker compose` against podman, and restarts its nodes under a load that never retries.
 
     tests/packages/compose_cluster_test.py        (CAIRN_IMAGE=FILE takes an image that is there)

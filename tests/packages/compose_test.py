@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Builds deploy/Dockerfile with buildah, and runs `docker compose up` against podman, in a clone of the last commit.
 
     tests/packages/compose_test.py [--list | CASE...]

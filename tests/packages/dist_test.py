@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`make dist` in a clone of the last commit, and each of its files used as docs/guides/install.md says. It needs Debian 12 on amd64.
 
     tests/packages/dist_test.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The container image: built, unpacked as an engine does, and run by runc: any user id, volumes, health, the end.
 
     tests/packages/image_test.py [CASE...]        (leaves the image in build/image; CAIRN_IMAGE=FILE takes one that is there)

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The ordinary build as a user installs it, and the refusals of the build's own tools.
 
     tests/packages/install_test.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A packager's build, in build/minimal: every optional part left out, and a shared libraft. It says what it lacks, and refuses that.
 
     tests/packages/minimal_build_test.py [--list | CASE...]

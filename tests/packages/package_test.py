@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The Debian package: built, taken apart and looked at as an installation would; the units judged by systemd-analyze.
 
     tests/packages/package_test.py [--list | CASE...]        (leaves the package in build/deb)

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What tells releases apart: the commit in the program, the table of releases, and the workflows.
 
     tests/packages/release_test.py [--list | CASE...]

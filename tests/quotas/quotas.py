@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Quotas and rates with real processes: the verbs, who is refused, what warns, and that limits are those of the cluster.
 
     tests/quotas/quotas.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Usage over time: by bucket, account and prefix, over a night that a shifted clock makes, and what it costs.
 
     tests/quotas/usage.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Measures the continuous backup, a restore and a site switch on loopback. The exit status is 1 if a figure exceeds its limit."""
 import argparse
 import json

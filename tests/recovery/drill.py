@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Mixes features with disasters. Clients work on a real cluster, and between them an operator does something drawn at random.
 After each action, everything that was acknowledged must still be there, except for losses that the documentation states.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Directories that are not what statfs() says: subvolumes, datasets, partitions, quotas, caps, and file systems that lack something.
 
     tests/recovery/file_systems.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The drill for disasters of `cairn server --cluster`. Each draws what survives, full disks, a standby site, a first attempt from a
 worse copy, and the order of the commands afterwards. Nothing may be lost in the end, and no key may return without a report."""
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The drill of rewrites: jobs, lifecycle rules and upgrades are drawn at random on unequal disks that fill up.
 After each action, every version has its bytes, and survives as much as before or as much as its owner has chosen since.
 """

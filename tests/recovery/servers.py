@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Each way out of trouble for `cairn server`: full disks, lost disks, and a standby that fell behind.
 
     tests/recovery/servers.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Classes, backups, migrations, sites and replication rules claim their places at remotes by one rule.
 
     tests/remotes/claims.py [CASE...]

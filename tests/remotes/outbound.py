@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Calls to other services (docs/reference/outbound.md). AWS, the proxy and the collector are mocks; the other stores are real servers.
 
     tests/remotes/outbound.py [CASE...]

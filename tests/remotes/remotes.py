@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What migration, tiering and replication share about a remote: listings, throttling, bandwidth, settings and who may write there.
 
     tests/remotes/remotes.py [CASE...]

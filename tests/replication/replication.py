@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Replication (docs/guides/replicate.md) between real servers, and to a real MinIO, which comes from conda-forge.
 
     tests/replication/replication.py [CASE...]

@@ -1,11 +1,10 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Two real clusters replicate to each other under the chaos suite's load, on the same keys, while the way between them is cut and their
 processes are killed. At the end they must be equal, and hold every version that was acknowledged and that nobody deleted.
 
     tests/replication/replication_chaos.py [--seconds 20] [--seed S]
 """
 import argparse
-import multiprocessing
 import os
 import random
 import secrets
@@ -19,6 +18,7 @@ import botocore.exceptions
 from tests.chaos.workload import BUCKET, run_worker
 from tests.cluster.cluster_world import leader_of, with_cluster
 from tests.harness.counter import Counter
+from tests.harness.process import FORKING
 from tests.harness.server_world import equal
 from tests.harness.waiting import until
 from tests.replication.replica_world import Link, assert_equal, client, content, days, replicate, rule, versioned
@@ -91,13 +91,13 @@ def kept_versions(sides):
 def run(sides, options, folder):
     sides[0].send_to(sides[1])
     sides[1].send_to(sides[0])
-    source, stop, start = random.Random(options.seed), multiprocessing.Event(), time.monotonic()
+    source, stop, start = random.Random(options.seed), FORKING.Event(), time.monotonic()
     load = []
     for number, side in enumerate(sides * 2):
         plan = {"seed": options.seed, "gateways": [("127.0.0.1", port) for port in side.ports], "access": side.keys[0],
                 "secret": side.keys[1],
                 "files": {number: os.path.join(folder, f"{number}")}, "start": start, "epoch_s": 6.0, "pause_s": 0.15, "archive_bytes": 10 << 20}
-        load.append(multiprocessing.Process(target=run_worker, args=(number, plan, stop)))
+        load.append(FORKING.Process(target=run_worker, args=(number, plan, stop)))
     load += [threading.Thread(target=side.keep_changing, args=(random.Random(source.random()), stop)) for side in sides]
     for one in load:
         one.start()

@@ -9,7 +9,7 @@ from typing import Literal
 
 ROOT = Path(__file__).resolve().parents[2]
 TESTS = ROOT / "tests"
-PYTHON = "/usr/bin/python3"  # Debian's python3-boto3 belongs to this interpreter, whichever one runs pytest
+PYTHON = str(ROOT / "build/python/bin/python3")  # made by tools/dev/python
 FIXED_TIERS = ("quick", "lint", "ci")
 PARTS = ("short", "long", "release")
 LONG_MINUTES = 10

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Every behaviour of the S3 port that docs/internals/s3-behaviors.md names, over the wire.
 
     tests/s3/run_s3.py [--cluster | --roles | --asan | --compressed] [--list | NAME...]
@@ -7,7 +7,7 @@ NAME is an AREA as in s3_AREA.py, a function's name, or a case as --list prints 
 
 All cases share one store, and each makes its own buckets.
 --cluster: three machines of `cairn server --cluster` behind haproxy. --roles: separate roles, with two gateways behind haproxy.
---asan: a server that watches its memory (`tools/dev/build.sh asan cairn`). CAIRN_BOTOCORE=current: not with Debian's botocore (sdk.py).
+--asan: a server that watches its memory (`tools/dev/build.sh asan cairn`). CAIRN_BOTOCORE=current: with botocore's default checksums (sdk.py).
 --compressed: every bucket compresses, and generated bodies are compressible.
 """
 import collections
@@ -67,7 +67,7 @@ def main():
     if not chosen:
         sys.exit(f"no area and no case is called {' or '.join(sorted(wanted))}")
     counter = Counter(TITLES.get(form) or ("s3 under ASan" if asan else "s3 with compression" if compressed else "s3"))
-    counter.case("the botocore that was asked for", sdk.say_version)
+    print("botocore", sdk.__version__)
     args = ["--domain", "s3.cairn.test", "--website-domain", WEBSITE_DOMAIN, "--slow-failed-sign-ins", "off"]
     with new_store(form, args=args, balanced=form is not Form.SERVER) as server:
         world = s3_world.World(server, server.website_port, WEBSITE_DOMAIN, compressed)

@@ -15,7 +15,7 @@ from tests.harness.s3http import md5_base64, quote
 from tests.harness.server_world import ROOT
 from tests.s3.s3_world import case, equal, true
 
-NEWEST = "botocore==1.45.8"
+NEWEST = "botocore==1.45.15"
 NONSENSE = "~nonsense~"
 OLDER_NAMES = {"GetBucketLifecycle", "GetBucketNotification", "PutBucketLifecycle", "PutBucketNotification"}  # of requests that have two
 

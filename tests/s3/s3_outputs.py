@@ -12,6 +12,7 @@ GATEWAY = pathlib.Path(__file__).resolve().parents[2] / "gateway"
 ASSEMBLED = re.compile(r"Checksum|x-amz-checksum-|x-amz-server-side-encryption|xsi:type")  # the code builds these names from parts
 NOT_SENT = {
     "x-amz-archive-status",  # of the archive tiers of Intelligent-Tiering
+    "Or",  # inside the Not of a replication rule, which is refused
     "x-amz-restore-output-path",  # of SELECT requests
     "x-amz-bucket-location-type", "x-amz-bucket-location-name", "x-amz-object-size",  # of directory buckets
 }

@@ -1,8 +1,6 @@
 """Tags of buckets through S3 Control: what Terraform's AWS provider and Crossplane ask for every bucket."""
-import os
 import urllib.parse
 
-from tests.harness.counter import NotApplicable
 from tests.s3.s3_world import answered, case, equal, refused, true
 from tests.s3.sdk import SESSION, Config
 
@@ -98,8 +96,6 @@ def botocore(world):
     bucket, alice = tagged(world), world.user("alice")
     control = SESSION.create_client("s3control", endpoint_url=world.server.url, region_name="us-east-1", aws_access_key_id=alice.access,
                                     aws_secret_access_key=alice.secret, config=Config(retries={"max_attempts": 1}))
-    if os.environ.get("CAIRN_BOTOCORE") != "current" and not hasattr(control, "tag_resource"):
-        raise NotApplicable("this botocore does not know TagResource; the run with CAIRN_BOTOCORE=current has this case")
     named = {"AccountId": alice.shown["account"], "ResourceArn": f"arn:aws:s3:::{bucket}"}
 
     def by_address(request, **_):  # the account's label stands before an address that no name server knows

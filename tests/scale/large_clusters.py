@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Real processes beyond 256 disks and 64 nodes.
 
     tests/scale/large_clusters.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Large disks and storage nodes: many segments and directories, several network loops, and the period of the scrub.
 
     tests/scale/large_nodes.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Status, fsck and usage with more extents and buckets than one page or one command holds.
 
     tests/scale/large_state.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Slow readers of a cluster's metadata. Needs about 3 GB of disk, and as much again free.
 
     tests/scale/log_retention.py [CASE...]

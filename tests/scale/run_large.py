@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Stores of the size that companies have, restarted, damaged and read: what many tables do, small stores hide. `make large`, some ten
 minutes, 10 GB of disk.
 

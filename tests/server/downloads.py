@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Large GETs: how far they read ahead, and what happens when a cell in the page cache is damaged.
 
     tests/server/downloads.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What an operator does with a running server, against the real binary: lose and replace disks, read the numbers,
 rotate certificates, stop it; and what every admin verb says when something is wrong.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """With more clients than the metadata can serve soon, new requests are refused at once, and the others succeed.
 
     tests/server/overload.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A server within limits on tasks, open files and memory (docs/reference/plan.md). The kernel enforces the first two."""
 import contextlib
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Every rule of a start of `cairn server`, against the real binary: what is refused names the directory, ends with a
 status that is not 0 and writes nothing; what is accepted finds its data.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Setting up HTTPS as docs/reference/secure.md describes it, and the mistakes that people make on the way."""
 import contextlib
 import json

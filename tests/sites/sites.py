@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A first site and its stand-by (docs/guides/sites.md): real servers, and a real cluster on either side.
 
     tests/sites/sites.py [CASE...]

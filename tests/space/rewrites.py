@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Jobs that rewrite data never weaken it and leave room for clients, and space that is held without use can be freed.
 
     tests/space/rewrites.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn space` against df, and against what the test has stored, on loop devices.
 
     tests/space/space.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Storage classes: names of x-amz-storage-class with an erasure code of their own, and buckets with another code than new ones.
 
     tests/storage_classes/classes.py [CASE...]

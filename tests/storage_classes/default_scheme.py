@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`cairn class set STANDARD K+M`, and the advice that leads to it.
 
     tests/storage_classes/default_scheme.py [CASE...]

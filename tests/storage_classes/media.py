@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Media: classes that ask for NVMe or hard disks. The directories only carry these labels.
 
     tests/storage_classes/media.py [CASE...]

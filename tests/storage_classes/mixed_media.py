@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Media through an upgrade, a salvage, a restore from an archive, and the removal of a medium. The directories only carry labels.
 
     tests/storage_classes/mixed_media.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Replication destinations have owners. Replication and jobs act with the rights of their author, for as long as those last.
 
     tests/tenants/authors.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A batch is charged for each item, and one account's batches cannot use up the memory that all share.
 
     tests/tenants/batches.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What one tenant's costliest legal requests do to another tenant's latency, and what stalled clients do to memory.
 
     tests/tenants/bench.py [memory] [readers] [latency]
@@ -6,7 +6,6 @@
 A benchmark: run it on an idle machine. Quiet and loaded rounds alternate.
 """
 import contextlib
-import multiprocessing
 import os
 import resource
 import socket
@@ -15,6 +14,7 @@ import sys
 import time
 
 from tests.harness.form import Form
+from tests.harness.process import FORKING
 from tests.harness.server_world import World
 from tests.tenants.gate import BODY_BYTES, COSTLY, LONG_KEY
 from tests.tenants.tenant_world import allow, deny, equal, link, member, open_bucket, outcome, policy, true, two_tenants, until
@@ -84,8 +84,8 @@ def repeat(connect, sent):
 
 @contextlib.contextmanager
 def under(connect, clients=4):
-    sent = multiprocessing.Value("q", 0, lock=False)
-    processes = [multiprocessing.Process(target=repeat, args=(connect, sent), daemon=True) for _ in range(clients)]
+    sent = FORKING.Value("q", 0, lock=False)
+    processes = [FORKING.Process(target=repeat, args=(connect, sent), daemon=True) for _ in range(clients)]
     for process in processes:
         process.start()
     try:

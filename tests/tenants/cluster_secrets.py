@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The cluster's own secrets: voters can serve their admin port over https, and storage machines need no root keys."""
 import json
 import re

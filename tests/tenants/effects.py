@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Renames, copies and snapshots are authorized by their effect.
 
     tests/tenants/effects.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """IAM, STS and KMS answer for another account's resources exactly as for resources that do not exist.
 
 The calls are generated from botocore's models, so a new action is covered at once.

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The gate of all protocols: rates, the memory budget of bodies, the audit record; and the budget of policy evaluation.
 
     tests/tenants/gate.py [CASE...]

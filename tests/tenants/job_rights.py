@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Batch jobs and clones are authorized by their effect.
 
     tests/tenants/job_rights.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """KMS keys of tenants: a list reads only the caller's, and retiring a key warns about locked versions."""
 import datetime
 import os

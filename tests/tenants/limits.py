@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Limits of accounts, full quotas, and the owners of readers.
 
     tests/tenants/limits.py [CASE...]

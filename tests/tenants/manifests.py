@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A manifest that one tenant wrote does not turn an operator's job on another tenant's bucket."""
 import gzip
 import hashlib

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Every call of every protocol, by a stranger, another tenant, a user without rights and a suspended account.
 
 The calls are generated from the program's tables, so a new one is covered at once. Most cases end by sending the same requests with the

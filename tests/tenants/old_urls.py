@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A URL or form that was signed for one bucket does not work in another account's later bucket of that name.
 
     tests/tenants/old_urls.py [CASE...]

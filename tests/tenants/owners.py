@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Targets and transforms have owners, and nothing passes to whoever takes a name later.
 
     tests/tenants/owners.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Rights end when they are taken away: suspended and deleted accounts, and streams. Policies mean what they mean on AWS.
 
     tests/tenants/rights.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What tenants may see of their own storage, edits that keep dead grants dead, and the policy of a second administrator.
 
     tests/tenants/storage.py [CASE...]

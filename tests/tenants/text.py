@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Text that a user chose stays text in terminals, logs and spreadsheets, and programs still read its exact value."""
 import csv
 import gzip

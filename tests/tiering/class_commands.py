@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Remote classes as an operator sees them: `cairn class`, its refusals, status, usage, apply, and the manual's page, typed.
 
     tests/tiering/class_commands.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A bundle is deleted from its remote once nothing can need it, and no sooner."""
 
 from tests.harness.preload import shifted_clock

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Second copies do no harm: those of a whole server, of its metadata, and of a restored object."""
 import pathlib
 import subprocess

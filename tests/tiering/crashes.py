@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Kills the server at the steps of the tables in features/tiering/README.md. Nothing may be lost, and nothing may stay behind."""
 import os
 

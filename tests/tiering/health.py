@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The status knows of lost bundles and of rules that endanger them, and `batch repack` frees unused space."""
 from tests.tiering.move_checks import assert_bodies, await_bundles, classes, delete_all, put_many
 from tests.tiering.tier_world import MIB, ClusterStore, Target, code_of, connected, equal, has, run_cases, tiered, true, until, versioned

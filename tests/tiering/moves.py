@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Batch jobs and lifecycle rules move data to a tier, between tiers and back, with real remotes that also fail."""
 import os
 import socket

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Reading tiered objects, and what fsck says about their bundles, with a remote that works, fails or has lost data."""
 import random
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """A copy of a store deletes nothing at a remote, and a store that was not copied goes on deleting.
 
     tests/tiering/tier_ownership.py [CASE...]

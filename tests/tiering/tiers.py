@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Restores of the metadata of a cluster that has remote storage classes. The remote is a second Cairn.
 
     tests/tiering/tiers.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Runs each tools/dev/check/check_NAME.py as one case. This is `make check`.
 
     tests/tools/checks_test.py [--newest] [--list | NAME...]

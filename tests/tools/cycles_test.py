@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`make check` reports planted cycles of includes.
 
     tests/tools/cycles_test.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The site of `make docs`: its links, and its navigation, search and diagrams in Chromium, opened from the disk.
 
     tests/tools/docs_site_test.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """`make lint` passes on this tree, each of its tools fails on a planted fault, and exactly the old files are exempt.
 
     tests/tools/lint_test.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The test runner itself: what it counts, what a failure shows, and what an interrupted run leaves behind.
 
     tests/tools/runner_test.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Which suites tests/run.sh chooses, and which results it remembers.
 
     tests/tools/selection_test.py [--list | CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The harness's Store behaves alike in its three forms.
 
     tests/tools/store_test.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """GETs that pass through functions (docs/reference/events.md), with real processes, boto3 and functions that misbehave.
 
     tests/transforms/transforms.py [CASE...]

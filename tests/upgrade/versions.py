@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Two versions of the program in one cluster: it is upgraded process by process, under a writer, and every mixture of old and new
 on the way answers right.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Benchmark: on a mock of six hard disks, how fast does `cairn server` rebuild objects, compared with how fast clients wrote them?"""
 import os
 import statistics

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Small objects are packed into extents that they share, and taken out again where most of an extent was deleted.
 
     tests/upkeep/packing.py [CASE...]

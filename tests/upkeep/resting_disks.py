@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Disks rest: an idle store sends no request to their block devices, and waits for one that has to spin up.
 
     tests/upkeep/resting_disks.py [CASE...]

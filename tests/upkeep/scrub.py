@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Scrub: bytes that change on a disk are found and mended though nobody reads them; how far it is, by command.
 
     tests/upkeep/scrub.py [CASE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. /usr/bin/python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """The work nobody waits for, by command, on a cluster of processes: repair paused, resumed and hastened; shards moved, or not;
 the work shared by storage nodes and gateways, which are killed at it.
 

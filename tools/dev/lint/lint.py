@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Runs the linters on every file that is new since the release 97b3db3.
 
     tools/dev/lint/lint.py [--quick] [--list] [--write-exempt]
@@ -85,7 +85,7 @@ def c_checks(names: list[str], is_quick: bool) -> Iterator[Check]:
     checks = ["--checks=-clang-analyzer-*"] if is_quick else []
     for name in names:
         alone = ["--extra-arg=-Wno-unused-function", "--extra-arg=-Wno-empty-translation-unit"] if name.endswith(".h") else []
-        yield Check(["clang-tidy", "--quiet", f"--config-file={PROJECT / '.clang-tidy'}", "-p", str(build), *checks, *alone, name],
+        yield Check(["clang-tidy-22", "--quiet", f"--config-file={PROJECT / '.clang-tidy'}", "-p", str(build), *checks, *alone, name],
                     configuration + flags.get(name, flags["main.c"]), functools.partial(content_cache.digest_of_c_file, Path(), name))
 
 

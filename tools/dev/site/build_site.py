@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Builds the manual as a web site in build/docs. This is `make docs`. A broken link or anchor fails the build."""
 import hashlib
 import shutil
@@ -14,8 +14,8 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 TOOLS = ROOT / "build/site-tools"
 SITE = ROOT / "build/docs"
-MERMAID = "@mermaid-js/tiny@11.17.1"
-MERMAID_SHA256 = "de2abb771a4d3b3cdf2f280205eee627c741b57bab15a77946439c39f75eb0ff"
+MERMAID = "@mermaid-js/tiny@12.4.0"
+MERMAID_SHA256 = "3cdf7c097d6c27ff134023e2ee41289663f35382a1b5591295d82df43bcce97b"
 MERMAID_FILES = {"package/dist/mermaid.tiny.js": "mermaid.js", "package/LICENSE": "mermaid.LICENSE.txt"}
 ENTRY_PAGE = """<!doctype html>
 <meta charset="utf-8">
