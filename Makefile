@@ -99,7 +99,7 @@ coverage: ## report the lines and branches that the C tests and the short suites
 
 fmt: ## format the lines of C that differ from BASE=HEAD, and no others
 	@tools/dev/install.sh fmt
-	@git clang-format-22 --extensions c,h $(or $(BASE),HEAD)
+	@git clang-format-22 --binary clang-format-22 --extensions c,h $(or $(BASE),HEAD)
 
 docs: ## build the manual as a web site with search, in build/docs
 	@tools/dev/install.sh docs

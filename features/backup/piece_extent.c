@@ -87,6 +87,7 @@ static void shards_encode(struct shards *shards, struct slice bytes)
     for (uint32_t stripe = 0; stripe < shards->geometry.stripe_count; stripe++) {
         uint8_t *cells[CODE_SHARDS_MAX];
         const size_t cell_bytes = stripe_cells(shards, stripe, cells);
+        ASSERT(code->k <= shards->count);
         for (unsigned i = 0; i < code->k; i++) {
             const size_t used = MIN(cell_bytes, bytes.len);
             if (used > 0) {

@@ -138,6 +138,7 @@ static void shapes_make(struct generator *g, struct kv *kv)
         }
     }
     g->shapes = (void *)shapes.data;
+    ASSERT(own.disk_count > 0);
     g->group_count = g->shape_count / own.disk_count;
     machine_close(machine);
 }

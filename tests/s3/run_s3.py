@@ -7,7 +7,8 @@ NAME is an AREA as in s3_AREA.py, a function's name, or a case as --list prints 
 
 All cases share one store, and each makes its own buckets.
 --cluster: three machines of `cairn server --cluster` behind haproxy. --roles: separate roles, with two gateways behind haproxy.
---asan: a server that watches its memory (`tools/dev/build.sh asan cairn`). CAIRN_BOTOCORE=current: with botocore's default checksums (sdk.py).
+--asan: a server that watches its memory (`tools/dev/build.sh asan cairn`).
+CAIRN_BOTOCORE=current: with botocore's default checksums (sdk.py).
 --compressed: every bucket compresses, and generated bodies are compressible.
 """
 import collections

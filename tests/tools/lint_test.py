@@ -75,7 +75,7 @@ def this_tree_passes_the_analyzer(_repository):
 
 
 def clang_tidy_finds_a_use_after_free(repository):
-    repository.finds("new.c", USE_AFTER_FREE % "found + *numbers", USE_AFTER_FREE % "found", "clang-tidy failed", "unix.Malloc")
+    repository.finds("new.c", USE_AFTER_FREE % "found + *numbers", USE_AFTER_FREE % "found", "clang-tidy-22 failed", "unix.Malloc")
 
 
 def the_quick_run_keeps_the_other_checks(repository):
@@ -85,7 +85,7 @@ def the_quick_run_keeps_the_other_checks(repository):
 
 
 def clang_tidy_reads_headers(repository):
-    repository.finds("new.h", "#define TWICE(x) x * 2\n", "#define TWICE(x) ((x) * 2)\n", "clang-tidy failed", "macro-parentheses")
+    repository.finds("new.h", "#define TWICE(x) x * 2\n", "#define TWICE(x) ((x) * 2)\n", "clang-tidy-22 failed", "macro-parentheses")
 
 
 def ruff_finds_an_undefined_name(repository):

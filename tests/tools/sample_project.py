@@ -38,8 +38,11 @@ class Project:
         self.folder = Path(folder)
         for name in ("tests/runner", "tests/harness", "tools/dev/lint", "tools/dev/check"):
             shutil.copytree(ROOT / name, self.folder / name)
-        for name in ("tests/__init__.py", "tests/conftest.py", "tests/run.sh", "tools/dev/packages.txt", "pytest.ini", ".gitignore"):
+        for name in ("tests/__init__.py", "tests/conftest.py", "tests/run.sh", "tools/dev/packages.txt", "pytest.ini", ".gitignore",
+                     "tools/dev/python", "tools/dev/requirements.txt", ".python-version"):
             shutil.copy(ROOT / name, self.folder / name)
+        (self.folder / "build").mkdir()
+        (self.folder / "build/python").symlink_to(ROOT / "build/python")
         (self.folder / "tools/dev/install.sh").symlink_to(shutil.which("true"))  # a mock: the packages are there
         (self.folder / "tests" / "sample.py").write_text(SUITE.format(cases=textwrap.dedent(cases)), encoding="utf-8")
         (self.folder / "tests/durations.toml").touch()

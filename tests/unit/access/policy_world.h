@@ -69,7 +69,7 @@ static inline enum errc parse_scoped(const char *text, enum policy_kind kind, bo
 {
     char *json = test_malloc(strlen(text) + 1);
     for (size_t i = 0; i <= strlen(text); i++) {
-        json[i] = text[i] == '\'' ? '"' : text[i] == '`' ? '\'' : text[i];
+        json[i] = (char)(text[i] == '\'' ? '"' : text[i] == '`' ? '\'' : text[i]);
     }
     struct policy_scope scope = { .kind = kind, .principal_exists = exists_here, .is_new = is_new };
     scope.bucket = kind == POLICY_BUCKET ? slice_str("photos") : SLICE_EMPTY;

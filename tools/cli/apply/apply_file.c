@@ -23,7 +23,7 @@
 #define ACCESS_KEY_BYTES_LEAST 3
 #define SECRET_KEY_BYTES_LEAST 8
 #define CLUSTER_ID_DIGITS 32
-#define VOTERS_MAX 5 /* the leader accepts one more, which a replacement needs */
+#define VOTERS_MAX             5 /* the leader accepts one more, which a replacement needs */
 #define LABEL_BYTES_MAX 63
 #define WORD_BYTES_MAX 200
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"

@@ -23,7 +23,7 @@ def listed():
 def headers(build):
     out = subprocess.run(["ninja", "-C", build, "-t", "deps"], capture_output=True, text=True).stdout
     return sorted({os.path.realpath(line.strip()) for line in out.splitlines()
-                   if line.startswith("    /usr/") or line.startswith("    /opt/")})
+                   if line.startswith(("    /usr/", "    /opt/")) and line.endswith(".h")})
 
 
 def compiler_folder(build):
