@@ -13,13 +13,14 @@ from tests.harness.counter import Skip
 FS_IOC_FIEMAP = 0xC020660B
 FIEMAP, FIEMAP_EXTENT = struct.Struct("QQIIII"), struct.Struct("8xQQ32x")
 EXTENTS_MAX = 16
+RWF_NOWAIT = 8  # a Python that was built for older kernels lacks the name
 
 
 def need_reads_from_memory(path: Path) -> None:
     with path.open("rb") as file:
         file.read(1)
         try:
-            os.preadv(file.fileno(), [bytearray(1)], 0, os.RWF_NOWAIT)
+            os.preadv(file.fileno(), [bytearray(1)], 0, RWF_NOWAIT)
         except OSError as error:
             raise Skip("the file system does not support RWF_NOWAIT") from error
 

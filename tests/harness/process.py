@@ -1,8 +1,11 @@
 """Runs client programs; tells apart a program that is missing from one that fails."""
 import contextlib
+import ctypes
+import errno
 import glob
 import multiprocessing
 import os
+import select
 import shutil
 import signal
 import subprocess
@@ -13,6 +16,7 @@ from tests.harness.counter import Skip
 from tests.harness.waiting import until
 
 TAIL = 3000
+PIDFD_OPEN = 434  # the system call, on amd64 and arm64; a Python that was built for older kernels lacks os.pidfd_open
 FORKING = multiprocessing.get_context("fork")  # workers inherit sockets and closures, which the default method cannot pass on
 
 
@@ -36,6 +40,17 @@ def run(arguments, env, cwd=None, timeout=300, status=0, stdin=None):
 def child_pids(pid):
     """The children of the process's main thread."""
     return [int(child) for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
+
+
+def await_exit(pid):
+    """For a process that is not our child. Returns when all its threads have ended."""
+    descriptor = ctypes.CDLL(None, use_errno=True).syscall(PIDFD_OPEN, pid, 0)
+    if descriptor < 0 and ctypes.get_errno() == errno.ESRCH:
+        return
+    if descriptor < 0:
+        raise OSError(ctypes.get_errno(), f"cannot watch process {pid}")
+    select.select([descriptor], [], [])
+    os.close(descriptor)
 
 
 def role_pids(supervisor):

@@ -2,14 +2,13 @@
 import functools
 import itertools
 import json
-import os
-import select
 import shutil
 import subprocess
 from pathlib import Path
 
 from tests.harness.counter import equal
 from tests.harness.ports import free_ports
+from tests.harness.process import await_exit
 from tests.harness.waiting import until
 from tests.recovery.stores import SECRET, Cluster, Process
 
@@ -42,12 +41,7 @@ class Machine(Process):
         pids = Path(f"/proc/{self.child.pid}/task/{self.child.pid}/children").read_text().split() if self.is_running() else []
         super().kill()
         for pid in pids:
-            try:
-                role = os.pidfd_open(int(pid))
-            except ProcessLookupError:
-                continue
-            select.select([role], [], [])
-            os.close(role)
+            await_exit(int(pid))
         return self
 
 
