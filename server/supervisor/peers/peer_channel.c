@@ -228,9 +228,12 @@ json_t *peer_channel_call(struct peer_tls *tls, const struct server_address *add
 static void request_serve(struct channel *channel, const struct peer_handler *handler, struct peer_key *key)
 {
     json_auto_t *proof = message_receive(channel, PROOF_BYTES_MAX);
+    if (proof == NULL) {
+        return; /* a refusal would tell a client that was only slow that its keys are wrong */
+    }
     json_auto_t *reply = json_object();
     (void)snprintf(key->name, sizeof(key->name), "%s", member_text(proof, "key"));
-    if (proof == NULL || !handler->key_find(handler->data, key) || !proof_holds(channel, key, "client", proof)) {
+    if (!handler->key_find(handler->data, key) || !proof_holds(channel, key, "client", proof)) {
         (void)message_send(channel, reply);
         return;
     }
