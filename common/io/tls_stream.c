@@ -9,7 +9,6 @@
 #include <linux/pkt_sched.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
-#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
@@ -614,23 +613,8 @@ static void handshake_failed(struct tls_stream *self)
     drain_begin(self);
 }
 
-/* A server that is behind finds greetings of clients that have given up. Answering them would keep it behind. Later steps are always
- * taken, because a client that refuses us says why before it closes. */
-static bool greeting_is_abandoned(const struct tls_stream *self)
-{
-    struct pollfd socket = { .events = POLLRDHUP };
-    if (SSL_is_server(self->ssl) != 1 || SSL_get_state(self->ssl) != TLS_ST_BEFORE || self->input == NULL) {
-        return false;
-    }
-    return uv_fileno((const uv_handle_t *)&self->tcp, &socket.fd) == 0 && poll(&socket, 1, 0) == 1;
-}
-
 static void stream_handshake(struct tls_stream *self)
 {
-    if (greeting_is_abandoned(self)) {
-        stream_fail(self, ERRC_IO, 0, "closed by the peer");
-        return;
-    }
     ERR_clear_error();
     int done = SSL_do_handshake(self->ssl);
     if (done == 1) {

@@ -8,8 +8,6 @@
 #include "tests/lib/wire_raw.h"
 #include "tests/lib/wire_world.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -65,19 +63,6 @@ static void plain_text(void **state)
     (void)raw_drain(fd);
     (void)close(fd);
     must_be_refused(1, ERRC_DENIED, "TLS handshake failed: http request");
-}
-
-/* Corked, the end arrives together with the bytes. Had OpenSSL read them, the reason would be that of plain_text. */
-static void a_greeting_whose_sender_has_left(void **state)
-{
-    (void)state;
-    const int on = 1;
-    int fd = raw_connect(world.address);
-    const char *request = "GET / HTTP/1.1\r\nHost: here\r\n\r\n";
-    assert_int_equal(setsockopt(fd, IPPROTO_TCP, TCP_CORK, &on, sizeof(on)), 0);
-    assert_true(raw_send(fd, request, strlen(request)));
-    (void)close(fd);
-    must_be_refused(1, ERRC_IO, "closed by the peer");
 }
 
 static void silence(void **state)
@@ -564,7 +549,6 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
     const struct CMUnitTest tests[] = {
         TEST(plain_text),
-        TEST(a_greeting_whose_sender_has_left),
         TEST(foreign_ca),
         TEST(expired),
         TEST(not_yet_valid),
