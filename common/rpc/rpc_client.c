@@ -576,8 +576,8 @@ void client_move_now(struct rpc_client *self, char *address)
             node = node->next;
             if (link->state == LINK_READY) {
                 link_retire(link);
-            } else if (link->is_late) {
-                tls_stream_close(link->stream);
+            } else {
+                link_abandon(link);
             }
         }
     }
@@ -604,6 +604,15 @@ static void on_peer_back(struct task *task)
 {
     struct client_move *news = container_of(task, struct client_move, task);
     news->client->backoff_ms = 0;
+    for (unsigned i = 0; i < RPC_LANE_COUNT; i++) {
+        list_for_each(node, &news->client->lanes[i].links)
+        {
+            struct link *link = container_of(node, struct link, node);
+            if (link->is_late) { /* the peer may have restarted since it accepted this one */
+                link_abandon(link);
+            }
+        }
+    }
     mem_free(news);
 }
 

@@ -148,6 +148,7 @@ struct rpc_client {
 void link_create(struct rpc_client *client, struct lane *lane);
 void link_send(struct link *link, struct client_call *call);
 void link_retire(struct link *link);
+void link_abandon(struct link *link); /* ends an attempt to connect, without counting it as a failure */
 /* A call has left the link. */
 void link_settle(struct link *link);
 

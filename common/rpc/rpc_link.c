@@ -36,6 +36,13 @@ void link_retire(struct link *self)
     link_settle(self);
 }
 
+void link_abandon(struct link *self)
+{
+    self->is_late = true;
+    self->has_verdict = true;
+    tls_stream_close(self->stream);
+}
+
 /* A call that has ended here must not begin there when the network is back: it may have been done elsewhere since. */
 void link_settle(struct link *self)
 {

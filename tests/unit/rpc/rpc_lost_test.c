@@ -293,6 +293,19 @@ static void a_handshake_gets_three_attempts(void **state)
     assert_int_equal(atomic_load(&proxy.accepted), 2);
 }
 
+static void a_move_ends_the_handshake_with_the_old_address(void **state)
+{
+    (void)state;
+    struct wire_call call = { 0 };
+    atomic_store(&proxy.frozen, true);
+    wire_call_start(&call, &world, client, RPC_NODE_SHARD_STAT, "e", 0);
+    wire_world_run_loops(&world, 2);
+    rpc_client_move(client, world.address);
+    assert_int_equal(wire_call_wait(&call), ERRC_OK);
+    rpc_call_release(&call.call);
+    atomic_store(&proxy.frozen, false);
+}
+
 #define STALL_MS       20000
 #define TRANSFERS      16
 #define TRANSFER_BYTES (1u << 20)
@@ -370,6 +383,7 @@ int main(void)
         TEST(ordered_small_calls_leave_a_silent_connection),
         cmocka_unit_test_setup_teardown(no_handshake, open_impatient_world, close_world),
         cmocka_unit_test_setup_teardown(a_handshake_gets_three_attempts, open_impatient_world, close_world),
+        TEST(a_move_ends_the_handshake_with_the_old_address),
         TEST(broken_connection),
         TEST(nothing_arrives_late),
         cmocka_unit_test_setup_teardown(a_queue_that_moves_is_no_timeout, open_impatient_world, close_world),
