@@ -135,6 +135,9 @@ def grows(place):
     equal(place.disks(), ["m1:d1", "m1:d2", "m1:d3", "m2:d1", "m2:d2", "m2:d3", "m3:d1", "m3:d2", "m4:d1"])
     true("\nthreads = 1\n" in place.machines.run("m2", "cat /etc/cairn/cairn.ini"), "the operator's own lines stay")
     true("Nothing to do" in place.apply(GROWN), "the second run")
+    three_more = "".join(M3.replace("m3", f"m{number}").replace("0.0.3", f"0.0.{number}") for number in (5, 6, 7))
+    said = place.apply(GROWN.replace(M3 + M4, three_more), "--yes", "--remove", status=2)
+    true("together would be 7" in said, said)
 
 
 def shrinks_only_when_told(place):

@@ -22,8 +22,7 @@
 #define KEY_BYTES_MAX 128
 #define ACCESS_KEY_BYTES_LEAST 3
 #define SECRET_KEY_BYTES_LEAST 8
-#define CLUSTER_ID_DIGITS 32
-#define VOTERS_MAX             5 /* the leader accepts one more, which a replacement needs */
+#define CLUSTER_ID_DIGITS      32
 #define LABEL_BYTES_MAX 63
 #define WORD_BYTES_MAX 200
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
@@ -499,10 +498,10 @@ static enum errc voters_check(const struct apply_file *file, struct error *e)
             return apply_file_fail(file, json_object_get(file->root, companions[i]), e, "'%s' requires 'nodes'", companions[i]);
         }
     }
-    bool is_fine = nodes == NULL || (count > 0 && count <= VOTERS_MAX);
-    return is_fine
-               ? ERRC_OK
-               : apply_file_fail(file, nodes, e, "1 to %d machines must have the role metadata; three or five are recommended", VOTERS_MAX);
+    bool is_fine = nodes == NULL || (count > 0 && count <= APPLY_VOTERS_MAX);
+    return is_fine ? ERRC_OK
+                   : apply_file_fail(file, nodes, e, "1 to %d machines must have the role metadata; three or five are recommended",
+                                     APPLY_VOTERS_MAX);
 }
 
 static enum errc table_check(const struct apply_file *file, const char *table_name,

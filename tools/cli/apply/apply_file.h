@@ -11,6 +11,8 @@
 
 #include <jansson.h>
 
+#define APPLY_VOTERS_MAX 5 /* the leader accepts one more, which a replacement needs */
+
 struct apply_file {
     const char *path; /* borrowed */
     json_t *root, *lines;

@@ -348,6 +348,29 @@ static enum errc kinship_check(struct nodes *all, struct error *e)
                            format_text(all->plan->status, "cluster_id"));
 }
 
+/* New voters are promoted before any voter is removed. */
+static enum errc voter_count_check(struct nodes *all, struct error *e)
+{
+    const char *name;
+    json_t *machine, *member;
+    size_t index;
+    unsigned count = 0;
+    json_array_foreach(all->members, index, member)
+    {
+        count += apply_same(apply_text(member, "role"), "voter");
+    }
+    json_object_foreach(all->machines, name, machine)
+    {
+        count += apply_machine_has(machine, "metadata") && !votes(all, node_process_find(all->processes, name, "metadata"));
+    }
+    if (count <= APPLY_VOTERS_MAX + 1) {
+        return ERRC_OK;
+    }
+    return apply_file_fail(all->file, all->machines, e,
+                           "the old and the new voters together would be %u, and the limit is %d: replace one at a time, with --remove",
+                           count, APPLY_VOTERS_MAX + 1);
+}
+
 /* Without `s3`: a gateway of the file, if possible one that runs. */
 static enum errc endpoint_choose(struct nodes *all, struct error *e)
 {
@@ -377,6 +400,7 @@ static enum errc machines_plan(struct nodes *all, struct error *e)
 {
     struct apply_plan *plan = all->plan;
     enum errc rc = plan->apply->is_new ? ERRC_OK : kinship_check(all, e);
+    rc = rc == ERRC_OK ? voter_count_check(all, e) : rc;
     rc = rc == ERRC_OK ? codes_check(all, e) : rc;
     rc = rc == ERRC_OK && plan->apply->is_new ? founding_plan(all, e) : rc;
     rc = rc == ERRC_OK ? role_plan(all, "metadata", e) : rc;
