@@ -66,8 +66,9 @@ choose_engine
 choose_user
 update_image
 
-mkdir -p build/release build/container/{release,home} # the engine would create them for root
+mkdir -p build/release build/python build/container/{release,python,home} # the engine would create them for root
 options+=(--volume "$PWD:/cairn" --volume "$PWD/build/container/release:/cairn/build/release")
+options+=(--volume "$PWD/build/container/python:/cairn/build/python")
 if [ -f .git ]; then # a worktree, whose repository is elsewhere
     repository=$(realpath "$(git rev-parse --git-common-dir)")
     options+=(--volume "$repository:$repository:ro")

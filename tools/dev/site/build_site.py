@@ -14,6 +14,7 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 TOOLS = ROOT / "build/site-tools"
 SITE = ROOT / "build/docs"
+PYTHON_LEAST = (3, 14)
 MERMAID = "@mermaid-js/tiny@12.4.0"
 MERMAID_SHA256 = "3cdf7c097d6c27ff134023e2ee41289663f35382a1b5591295d82df43bcce97b"
 MERMAID_FILES = {"package/dist/mermaid.tiny.js": "mermaid.js", "package/LICENSE": "mermaid.LICENSE.txt"}
@@ -44,6 +45,8 @@ def install_tools() -> None:
     wanted = f"{requirements.read_text(encoding='utf-8')}{MERMAID}\n"
     if stamp.exists() and stamp.read_text(encoding="utf-8") == wanted:
         return
+    if sys.version_info < PYTHON_LEAST:
+        sys.exit("docs: the site needs Python {}.{} or later".format(*PYTHON_LEAST))
     print(f"docs: installing Sphinx and Mermaid into {TOOLS.relative_to(ROOT)}", flush=True)
     subprocess.run([sys.executable, "-m", "venv", "--clear", TOOLS], check=True)
     subprocess.run([TOOLS / "bin/pip", "install", "--quiet", "--disable-pip-version-check", "--no-compile", "--no-deps",
