@@ -605,8 +605,7 @@ static void on_peer_back(struct task *task)
     struct client_move *news = container_of(task, struct client_move, task);
     news->client->backoff_ms = 0;
     for (unsigned i = 0; i < RPC_LANE_COUNT; i++) {
-        list_for_each(node, &news->client->lanes[i].links)
-        {
+        list_for_each(node, &news->client->lanes[i].links) {
             struct link *link = container_of(node, struct link, node);
             if (link->is_late) { /* the peer may have restarted since it accepted this one */
                 link_abandon(link);
