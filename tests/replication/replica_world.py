@@ -24,8 +24,10 @@ def days(count):
 
 
 def client(port, access, secret):
+    """An object gets a checksum only if the test asks for one."""
     config = botocore.config.Config(s3={"addressing_style": "path"}, retries={"max_attempts": 0}, proxies={},
-                                    read_timeout=PATIENCE_SECONDS)
+                                    read_timeout=PATIENCE_SECONDS, request_checksum_calculation="when_required",
+                                    response_checksum_validation="when_required")
     return boto3.session.Session().client("s3", endpoint_url=f"http://127.0.0.1:{port}", aws_access_key_id=access,
                                           aws_secret_access_key=secret, region_name="us-east-1", config=config)
 
