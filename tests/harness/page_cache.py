@@ -13,16 +13,17 @@ from tests.harness.counter import Skip
 FS_IOC_FIEMAP = 0xC020660B
 FIEMAP, FIEMAP_EXTENT = struct.Struct("QQIIII"), struct.Struct("8xQQ32x")
 EXTENTS_MAX = 16
-RWF_NOWAIT = 8  # a Python that was built for older kernels lacks the name
+RWF_NOWAIT = 8
 
 
 def need_reads_from_memory(path: Path) -> None:
     with path.open("rb") as file:
         file.read(1)
-        try:
-            os.preadv(file.fileno(), [bytearray(1)], 0, RWF_NOWAIT)
-        except OSError as error:
-            raise Skip("the file system does not support RWF_NOWAIT") from error
+        byte = ctypes.create_string_buffer(1)
+        vector = struct.pack("PN", ctypes.addressof(byte), 1)
+        # A Python that was built for older kernels cannot pass flags to os.preadv.
+        if ctypes.CDLL(None).preadv2(file.fileno(), vector, 1, ctypes.c_long(0), RWF_NOWAIT) < 0:
+            raise Skip("the file system does not support RWF_NOWAIT")
 
 
 def evict(paths: Iterable[Path]) -> None:

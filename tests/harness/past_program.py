@@ -15,6 +15,8 @@ FOLDER = os.path.join(ROOT, "build", "previous")
 def build(folder: str, preset: str, target: str) -> str:
     """Through ccache, so that a new checkout does not compile the old releases again. Returns the program's path."""
     env = os.environ | raft.environment()
+    if folder != ROOT:
+        env["CFLAGS"] = "-w"  # a newer compiler has new warnings, which some releases treat as errors
     if folder != ROOT and shutil.which("ccache"):  # older commits do not look for it themselves
         env.update(CMAKE_C_COMPILER_LAUNCHER="ccache", CCACHE_BASEDIR=folder, CCACHE_NOHASHDIR="1", CCACHE_DEPEND="1")
     script = next(path for path in (f"{folder}/tools/dev/build.sh", f"{folder}/tools/build.sh") if os.path.exists(path))

@@ -9,6 +9,7 @@ import threading
 import boto3
 import botocore.config
 import botocore.exceptions
+import botocore.utils
 
 from tests.cluster.cluster_world import Cluster
 from tests.harness.s3http import md5_base64
@@ -23,13 +24,23 @@ def days(count):
     return datetime.datetime.now(datetime.UTC).replace(microsecond=0) + datetime.timedelta(days=count)
 
 
+def add_content_md5(params, **_):
+    body, headers = params["body"], params["headers"]
+    if "Content-MD5" in headers or any(name.lower().startswith(("x-amz-checksum-", "x-amz-sdk-checksum-")) for name in headers):
+        return
+    headers["Content-MD5"] = botocore.utils.calculate_md5(body)
+
+
 def client(port, access, secret):
-    """An object gets a checksum only if the test asks for one."""
+    """Uploads carry Content-MD5, which Object Lock requires. An object gets a checksum only if the test asks for one."""
     config = botocore.config.Config(s3={"addressing_style": "path"}, retries={"max_attempts": 0}, proxies={},
                                     read_timeout=PATIENCE_SECONDS, request_checksum_calculation="when_required",
                                     response_checksum_validation="when_required")
-    return boto3.session.Session().client("s3", endpoint_url=f"http://127.0.0.1:{port}", aws_access_key_id=access,
-                                          aws_secret_access_key=secret, region_name="us-east-1", config=config)
+    session = boto3.session.Session()
+    for operation in ("PutObject", "UploadPart"):
+        session.events.register(f"before-call.s3.{operation}", add_content_md5)
+    return session.client("s3", endpoint_url=f"http://127.0.0.1:{port}", aws_access_key_id=access, aws_secret_access_key=secret,
+                          region_name="us-east-1", config=config)
 
 
 def code_of(call, **arguments):
