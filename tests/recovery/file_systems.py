@@ -152,9 +152,14 @@ def separate_file_systems_are_separate_disks(world):
 
 # ---- limits ----
 
+def is_short_outage(store, status, cause):
+    """The manual's: the database has met a hidden quota. It must end by itself."""
+    return status == 503 and cause == HIDDEN and "Disk quota exceeded" in store.log()
+
+
 def fill_until_named(model, size, cause):
     """A checkpoint or a compaction may make room again after a refusal."""
-    store, database_may_be_first = model.store, cause == HIDDEN
+    store = model.store
 
     def advice():
         status = store.ask("status")
@@ -162,8 +167,8 @@ def fill_until_named(model, size, cause):
 
     def is_named():
         refusal = fill(model, size)
-        if refusal == 503 and database_may_be_first and "Disk quota exceeded" in store.log():
-            return False  # the manual's short outage, which must end by itself
+        if is_short_outage(store, refusal, cause):
+            return False
         equal(refusal, 507, f"the refusal of {size} bytes")
         return cause in advice().get("space_limit", "")
     until(lambda: f"the status names {cause}: {advice()}", is_named)
@@ -175,7 +180,14 @@ def assert_survives_limit(store, restart, cause, sizes=(4 * MIB, 7000, 900), mak
     for size in sizes:
         fill_until_named(model, size, cause)
     victim = model.pick(lambda version: version.key.startswith("fill"))
-    ok(store.s3().delete("plain", victim.key))
+
+    def is_deleted():
+        answer = store.s3().delete("plain", victim.key)
+        if is_short_outage(store, answer.status, cause):
+            return False
+        ok(answer)
+        return True
+    until("the full store accepts a delete", is_deleted)
     victim.is_deleted = True
     restart()
     model.check()
