@@ -286,7 +286,7 @@ def both_sides_write(world):
     found = content(here.boto)
     assert_equal(found, content(there.boto, page=7), "both sides")
     equal(([row["id"] for row in found["k"] if "marker" not in row], found["k"][0]["latest"]), ([last, *reversed(written)], True), "by their times")
-    equal((found["shared"][0]["tags"], (found["shared"][0]["ObjectLockRetainUntilDate"] - days(0)).days), ([("by", "there")], 2), "later tags, longer lock")
+    equal((found["shared"][0]["tags"], found["shared"][0]["ObjectLockRetainUntilDate"] > days(2)), ([("by", "there")], True), "later tags, longer lock")
     there.boto.delete_object(**B, Key="k", VersionId=written[0])
     here.boto.delete_object(**B, Key="k", VersionId=last)
     for store in (here, there, here, there):

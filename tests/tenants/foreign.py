@@ -37,7 +37,7 @@ def call_with(client, action, given):
         if name in given:
             arguments[name] = given[name]
         elif name in shape.required_members:
-            arguments[name] = OTHER_ARGUMENTS.get(name, [] if part.type_name == "list" else "default")
+            arguments[name] = OTHER_ARGUMENTS.get(name, {"list": [], "structure": {}, "map": {}}.get(part.type_name, "default"))
     return answer(getattr(client, botocore.xform_name(action.name)), **arguments)
 
 
