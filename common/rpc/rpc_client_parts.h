@@ -76,7 +76,7 @@ struct link {
     bool silent;         /* a call ended without a sign of the peer: what it was sent may be on its way still */
     bool shares_memory;  /* the peer has mapped ours */
     bool has_verdict;    /* the peer has refused it or stayed silent, which TCP would not change */
-    bool is_late;        /* its attempt has timed out, so no call waits for it; the lane's next attempt continues it */
+    bool is_late;        /* timed out or abandoned, so no call waits for it; if still connected, the next attempt continues it */
     unsigned timeout_count;
     struct tls_stream *stream;
     struct rpc_served peer; /* role and node, from its certificate */

@@ -303,8 +303,7 @@ static void attempt_time_out(struct link *self)
 
 static bool late_attempt_continue(struct rpc_client *client, struct lane *lane)
 {
-    list_for_each(node, &lane->links)
-    {
+    list_for_each(node, &lane->links) {
         struct link *link = container_of(node, struct link, node);
         if (link->is_late && tls_stream_is_connected(link->stream)) {
             link->is_late = false;

@@ -18,7 +18,7 @@
 #define RAFT_MESSAGE_FORMAT 1
 #define RAFT_MESSAGE_ENTRIES_MAX 1024
 
-#define RAFT_VOTERS_MAX      6     /* five, and a replacement, which is promoted before its predecessor is removed */
+#define RAFT_VOTERS_MAX 6      /* five, and a replacement, which is promoted before its predecessor is removed */
 #define RAFT_MEMBERS_MAX 9     /* voters and stand-bys */
 #define RAFT_NODE_TEXT_BYTES 40
 

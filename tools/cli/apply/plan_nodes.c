@@ -355,12 +355,10 @@ static enum errc voter_count_check(struct nodes *all, struct error *e)
     json_t *machine, *member;
     size_t index;
     unsigned count = 0;
-    json_array_foreach(all->members, index, member)
-    {
+    json_array_foreach(all->members, index, member) {
         count += apply_same(apply_text(member, "role"), "voter");
     }
-    json_object_foreach(all->machines, name, machine)
-    {
+    json_object_foreach(all->machines, name, machine) {
         count += apply_machine_has(machine, "metadata") && !votes(all, node_process_find(all->processes, name, "metadata"));
     }
     if (count <= APPLY_VOTERS_MAX + 1) {
@@ -399,9 +397,10 @@ static enum errc endpoint_choose(struct nodes *all, struct error *e)
 static enum errc machines_plan(struct nodes *all, struct error *e)
 {
     struct apply_plan *plan = all->plan;
-    enum errc rc = plan->apply->is_new ? ERRC_OK : kinship_check(all, e);
-    rc = rc == ERRC_OK ? voter_count_check(all, e) : rc;
-    rc = rc == ERRC_OK ? codes_check(all, e) : rc;
+    if (!plan->apply->is_new && (kinship_check(all, e) != ERRC_OK || voter_count_check(all, e) != ERRC_OK)) {
+        return e->code;
+    }
+    enum errc rc = codes_check(all, e);
     rc = rc == ERRC_OK && plan->apply->is_new ? founding_plan(all, e) : rc;
     rc = rc == ERRC_OK ? role_plan(all, "metadata", e) : rc;
     size_t count = plan->count;

@@ -9,6 +9,7 @@ import sys
 from tools.dev.check import tree
 
 BASE = re.compile(r"^(libc6|libc6-dev|linux-libc-dev|gcc-\d+.*|libgcc.*|libstdc\+\+.*|cpp-.*|build-essential)(:.*)?$")
+LINKER_INPUT = re.compile(r"\.(a|o|so[.\d]*)$")  # CMake 4 records these too; libraries() checks what the program loads
 
 
 def listed():
@@ -23,7 +24,7 @@ def listed():
 def headers(build):
     out = subprocess.run(["ninja", "-C", build, "-t", "deps"], capture_output=True, text=True).stdout
     return sorted({os.path.realpath(line.strip()) for line in out.splitlines()
-                   if line.startswith(("    /usr/", "    /opt/")) and line.endswith(".h")})
+                   if line.startswith(("    /usr/", "    /opt/")) and not LINKER_INPUT.search(line)})
 
 
 def compiler_folder(build):
