@@ -1,5 +1,5 @@
 /*
- * kv_rocksdb - the ordered map over RocksDB's C API. Its batches: kv_rocksdb_batch.c; deleted keys in the way of walks:
+ * kv_rocksdb - the ordered map over RocksDB's C API. Its batches: kv_rocksdb_batch.c; deleted keys and their space:
  * kv_rocksdb_deletions.c; what older programs deleted by range: kv_rocksdb_ranges.c.
  *
  * One column family, no write-ahead log: a batch is in the map after write() and on the disk after the
@@ -29,10 +29,7 @@
 #define BLOCK_BYTES (16u << 10)
 #define BLOCKS_PER_TABLE_MIN 32      /* of tables that were asked to be small */
 #define BLOB_FILE_BYTES (64ull << 20)
-#define BLOB_GC_BEGIN_PERCENT 30    /* of all blob bytes garbage: compactions move live blobs out of old files */
-#define BLOB_GC_END_PERCENT 15      /* and stop at this */
-#define BLOB_GC_AGE_CUTOFF "0.5"    /* while they do: out of the older half of the files, */
-#define BLOB_GC_FORCE_RATIO 0.3     /* by compactions of their own where the oldest are garbage to this part */
+#define BLOB_GC_FORCE_RATIO 0.3     /* while blobs are collected: the oldest files get a compaction once this part is garbage */
 #define TABLE_BYTES (32ull << 20)    /* of one table; the first level that is merged holds as much */
 #define TABLE_BYTES_MAX        (256ull << 20)
 #define TABLES_WANTED          2048       /* a map that needs more gets larger ones */
@@ -292,33 +289,6 @@ static void rocks_iterator_destroy(struct kv_iterator *it)
     mem_free(it);
 }
 
-/*
- * RocksDB's collector moves every live blob that a compaction meets in the files below the age cutoff, garbage or not:
- * under new objects alone it would rewrite half of all data again and again. So the cutoff is 0 until enough is garbage.
- * Called where the owner makes things durable anyway; a failure only delays the collection.
- */
-static void rocks_blob_tune(struct rocks *rocks)
-{
-    uint64_t all = 0;
-    uint64_t garbage = 0;
-    if (!rocks->has_blobs || rocksdb_property_int(rocks->db, "rocksdb.live-blob-file-size", &all) != 0 ||
-        rocksdb_property_int(rocks->db, "rocksdb.live-blob-file-garbage-size", &garbage) != 0) {
-        return;
-    }
-    bool is_on = atomic_load(&rocks->blob_gc);
-    bool wanted = garbage > all / 100 * (is_on ? BLOB_GC_END_PERCENT : BLOB_GC_BEGIN_PERCENT);
-    if (wanted == is_on) {
-        return;
-    }
-    const char *const key = "blob_garbage_collection_age_cutoff";
-    const char *const value = wanted ? BLOB_GC_AGE_CUTOFF : "0";
-    char *text = NULL;
-    rocksdb_set_options(rocks->db, 1, &key, &value, &text);
-    if (rocks_check(text, NULL, "blob collection") == ERRC_OK) {
-        atomic_store(&rocks->blob_gc, wanted);
-    }
-}
-
 /* Every start and every checkpoint handles each file, so a large map gets large tables. A failure only delays that. */
 static void rocks_table_tune(struct rocks *rocks)
 {
@@ -351,7 +321,6 @@ static enum errc rocks_flush(struct kv *kv, struct error *e)
     enum errc rc = rocks_check(text, e, "flush");
     if (rc == ERRC_OK) {
         rocks_bottom_make(rocks);
-        rocks_deletions_settle(rocks);
     }
     return rc;
 }
@@ -407,6 +376,7 @@ static const struct kv_vt rocks_vt = {
     .checkpoint = rocks_checkpoint,
     .sizes = rocks_sizes,
     .flush = rocks_flush,
+    .reclaim = rocks_reclaim,
 };
 
 static size_t rocks_block_bytes(const struct kv_options *given)

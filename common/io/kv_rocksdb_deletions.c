@@ -1,5 +1,5 @@
 /*
- * Deleted keys that walks must step over, until a compaction takes them away.
+ * Deleted keys that walks must step over, and deleted values that take space, until a compaction takes them away.
  *
  * A flushed table spans nearly all keys, so to compact it rewrites much of the map: where every table with some thousand deletions asked
  * for that, it was a third of a small PUT's CPU time (docs/internals/decisions/metadata.md). So walks pay for stepping over them until
@@ -9,12 +9,15 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define PASSED_MIN 2048       /* by one walk: fewer are not counted */
 #define PRICE_MAX (4u << 20)  /* keys that one compaction rewrites, about */
 #define MEMTABLE_DELETIONS_MAX 8192
 #define LEVEL_LAST 6
 #define DELETED_SHARE 16      /* where one entry of so many is a deletion, the values behind them are worth a compaction */
+#define BLOB_GC_BEGIN_PERCENT 30 /* of all blob bytes garbage: compactions move live blobs out of old files */
+#define BLOB_GC_END_PERCENT   15 /* and stop at this */
 
 uint64_t rocks_deletions_passed(void)
 {
@@ -62,16 +65,74 @@ static uint64_t number_behind(const char *text, const char *name)
     return at != NULL ? strtoull(at + strlen(name), NULL, 10) : 0;
 }
 
-/* Nobody walks a map at rest, and no table comes that would start a compaction: large values that packing has deleted would stay. */
-void rocks_deletions_settle(struct rocks *rocks)
+static bool has_many_deletions(struct rocks *rocks)
 {
+    char *tables = rocksdb_property_value(rocks->db, "rocksdb.aggregated-table-properties");
+    const bool has_many = number_behind(tables, "# deletions=") > number_behind(tables, "# entries=") / DELETED_SHARE;
+    rocksdb_free(tables);
+    return has_many;
+}
+
+/* A failure only delays the collection. */
+static void blob_gc_set(struct rocks *rocks, enum rocks_blob_gc wanted)
+{
+    static const char *const cutoffs[] = { [BLOB_GC_NONE] = "0", [BLOB_GC_OLDER_HALF] = "0.5", [BLOB_GC_ALL] = "1" };
+    const char *const key = "blob_garbage_collection_age_cutoff";
     char *text = NULL;
-    char *tables = rocks->has_blobs ? rocksdb_property_value(rocks->db, "rocksdb.aggregated-table-properties") : NULL;
-    if (number_behind(tables, "# deletions=") > number_behind(tables, "# entries=") / DELETED_SHARE) {
+    if (wanted == atomic_load(&rocks->blob_gc)) {
+        return;
+    }
+    rocksdb_set_options(rocks->db, 1, &key, &cutoffs[wanted], &text);
+    if (rocks_check(text, NULL, "blob collection") == ERRC_OK) {
+        atomic_store(&rocks->blob_gc, wanted);
+    }
+}
+
+/*
+ * RocksDB's collector moves every live blob that a compaction meets in the files below the age cutoff, garbage or not:
+ * under new objects alone it would rewrite half of all data again and again. So the cutoff is 0 until enough is garbage.
+ * Called where the owner makes things durable anyway.
+ */
+void rocks_blob_tune(struct rocks *rocks)
+{
+    if (!rocks->has_blobs) {
+        return;
+    }
+    const uint64_t all_bytes = rocks_property(rocks, "rocksdb.live-blob-file-size");
+    const uint64_t garbage_bytes = rocks_property(rocks, "rocksdb.live-blob-file-garbage-size");
+    const unsigned percent = atomic_load(&rocks->blob_gc) != BLOB_GC_NONE ? BLOB_GC_END_PERCENT : BLOB_GC_BEGIN_PERCENT;
+    blob_gc_set(rocks, garbage_bytes > all_bytes / 100 * percent ? BLOB_GC_OLDER_HALF : BLOB_GC_NONE);
+}
+
+/* What a compaction of the whole map writes at most. */
+static uint64_t copy_bytes(struct rocks *rocks)
+{
+    const uint64_t garbage_bytes = rocks_property(rocks, "rocksdb.live-blob-file-garbage-size");
+    const uint64_t all_bytes = rocks_property(rocks, "rocksdb.live-blob-file-size") + rocks_property(rocks, "rocksdb.live-sst-files-size");
+    return all_bytes - MIN(all_bytes, garbage_bytes);
+}
+
+/*
+ * Nobody walks a map at rest, and no table comes that would start a compaction: large values that packing has deleted would stay.
+ * One live value keeps its whole blob file, and no second compaction would follow, so this one empties all the files. With that cutoff,
+ * RocksDB also starts by itself on files whose garbage it already knows.
+ */
+void rocks_reclaim(struct kv *kv, uint64_t spare_bytes)
+{
+    struct rocks *rocks = rocks_of(kv);
+    char *text = NULL;
+    if (!rocks->has_blobs) {
+        return;
+    }
+    const bool has_deletions = has_many_deletions(rocks);
+    const bool has_garbage = atomic_load(&rocks->blob_gc) != BLOB_GC_NONE;
+    if ((has_deletions || has_garbage) && copy_bytes(rocks) <= spare_bytes) {
+        blob_gc_set(rocks, BLOB_GC_ALL);
+    }
+    if (has_deletions) {
         rocksdb_suggest_compact_range(rocks->db, NULL, 0, NULL, 0, &text);
         (void)rocks_check(text, NULL, "compaction"); /* only a hint */
     }
-    rocksdb_free(tables);
 }
 
 /* RocksDB takes no suggestion for the last level that has tables, and in a young map that is the first. */

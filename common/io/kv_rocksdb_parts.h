@@ -12,6 +12,9 @@
 
 #define LEVEL0_FILES_COMPACT 12 /* with blobs apart a flushed memtable is a table of 1 MiB: few are not worth rewriting the next level */
 
+/* The blob files out of which compactions move the live values. */
+enum rocks_blob_gc { BLOB_GC_NONE, BLOB_GC_OLDER_HALF, BLOB_GC_ALL };
+
 struct rocks {
     struct kv kv;
     rocksdb_t *db;
@@ -24,7 +27,7 @@ struct rocks {
     _Atomic uint64_t table_bytes; /* of new tables; 0: the owner has fixed it */
     bool has_blobs;
     bool has_ranges;     /* range deletions of 0.1.0, for which there was no room to compact them away */
-    _Atomic bool blob_gc; /* under way */
+    _Atomic enum rocks_blob_gc blob_gc;
     _Atomic uint64_t deletions_passed; /* by walks, since one last asked for a compaction */
 };
 
@@ -45,7 +48,8 @@ uint64_t rocks_deletions_passed(void); /* by all walks of this thread so far */
 /* A walk between these keys (empty: no bound) has stepped over so many. */
 void rocks_deletions_note(struct rocks *rocks, uint64_t passed, struct slice first, struct slice end);
 void rocks_bottom_make(struct rocks *rocks); /* may block, for as long as a compaction of a small map takes */
-void rocks_deletions_settle(struct rocks *rocks); /* after a flush that the owner has asked for */
+void rocks_blob_tune(struct rocks *rocks);
+void rocks_reclaim(struct kv *kv, uint64_t spare_bytes); /* see common/base/kv.h */
 
 /* ---- kv_rocksdb_batch.c: see common/base/kv.h ---- */
 

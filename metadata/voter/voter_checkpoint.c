@@ -5,6 +5,7 @@
 #include "common/base/list.h"
 
 #include <limits.h>
+#include <sys/param.h>
 
 #define NS_PER_MS       1000000u
 #define READ_PAUSE_NS   UINT64_C(10000000000)
@@ -15,6 +16,8 @@
 #define FLUSHED_MS      10000
 #define OLD_LOG_SHARE   16 /* of the log that asks for a checkpoint at once */
 #define FULL_LOG_BYTES      16384
+#define SHRUNK_SHARE        8 /* a state that has lost this fraction of its size is worth a checkpoint, */
+#define SHRUNK_BYTES_MIN    (UINT64_C(1) << 20) /* unless that is less than this */
 
 static bool has_sound_other(const struct voter *voter, unsigned index)
 {
@@ -159,6 +162,13 @@ static void timer_begin(struct voter *voter, uint64_t delay_ms)
     timer_start(voter->executor, &voter->checkpoints.timer, delay_ms);
 }
 
+/* The newest checkpoint keeps the files that a later compaction has replaced. */
+static bool has_shrunk(const struct voter *voter)
+{
+    const uint64_t peak_bytes = voter->checkpoints.peak_state_bytes;
+    return peak_bytes >= voter->space.state_bytes + MAX(peak_bytes / SHRUNK_SHARE, SHRUNK_BYTES_MIN);
+}
+
 /*
  * What a log holds stands in the state too: on a server at rest it would take as much again for ever. So a log that is worth it gets a
  * checkpoint after a minute, in two steps: the state is flushed, which lets RocksDB drop what was deleted; a little later what is left
@@ -166,8 +176,8 @@ static void timer_begin(struct voter *voter, uint64_t delay_ms)
  */
 static void old_log_look(struct voter *voter)
 {
-    bool worth = (voter->checkpoints.log_bytes >= voter->checkpoint_log_bytes / OLD_LOG_SHARE ||
-                  voter->checkpoints.full_log_bytes >= FULL_LOG_BYTES || voter->checkpoints.flushed) &&
+    const bool may_free = voter->checkpoints.full_log_bytes >= FULL_LOG_BYTES || voter->checkpoints.has_become_full || has_shrunk(voter);
+    bool worth = (voter->checkpoints.log_bytes >= voter->checkpoint_log_bytes / OLD_LOG_SHARE || may_free || voter->checkpoints.flushed) &&
                  voter_own_room(voter) != VOTER_ROOM_EXHAUSTED; /* then voter_space.c decides whether one fits */
     if (!worth) {
         timer_stop(voter->executor, &voter->checkpoints.timer);
@@ -194,7 +204,9 @@ static void flush_run(struct task *task)
     struct voter *voter = container_of(task, struct voter, checkpoints.task);
     struct kv *kv = voter->checkpoints.store->kv;
     error_clear(&voter->checkpoints.error);
-    (void)kv->vt->flush(kv, &voter->checkpoints.error);
+    if (kv->vt->flush(kv, &voter->checkpoints.error) == ERRC_OK) {
+        kv->vt->reclaim(kv, voter->checkpoints.spare_bytes);
+    }
     task->run = flush_done;
     executor_post(voter->executor, task);
 }
@@ -226,6 +238,8 @@ static void on_timer(struct task *task)
     } else if (!busy) { /* else old_log_look() begins anew */
         voter->checkpoints.under_way = true;
         voter->checkpoints.full_log_bytes = 0;
+        voter->checkpoints.has_become_full = false;
+        voter->checkpoints.spare_bytes = voter_space_spare_bytes(voter);
         voter->checkpoints.store = voter_store_acquire(voter);
         voter->checkpoints.task.run = flush_run;
         executor_post(voter->copier, &voter->checkpoints.task);
@@ -250,6 +264,7 @@ void voter_checkpoint_begin(struct voter *voter)
     voter->checkpoints.pinned_index = voter->peers == NULL ? voter_retention_single_pin(voter) : 0;
     voter->checkpoints.absorbed_bytes = voter->checkpoints.log_bytes;
     voter->checkpoints.log_bytes = 0;
+    voter->checkpoints.peak_state_bytes = voter->space.state_bytes;
     voter->checkpoints.next = (struct checkpoint_info){ voter->applied.index, window_term(&voter->window, voter->applied.index) };
     entry_copy(voter, voter->applied.index, &voter->checkpoints.next_entry);
     voter->checkpoints.store = voter_store_acquire(voter);
@@ -293,6 +308,15 @@ void voter_checkpoint_log(struct voter *voter, uint64_t bytes)
 {
     voter->checkpoints.log_bytes += bytes;
     voter->checkpoints.full_log_bytes += voter->space.logged != VOTER_ROOM_ENOUGH ? bytes : 0;
+}
+
+/* Earlier deletes may hold space, also those before a restart. Nobody has asked for that compaction, so it must fit. */
+void voter_checkpoint_measured(struct voter *voter, bool has_become_full)
+{
+    voter->checkpoints.peak_state_bytes = MAX(voter->checkpoints.peak_state_bytes, voter->space.state_bytes);
+    if (has_become_full && voter->space.state_bytes <= voter_space_spare_bytes(voter)) {
+        voter->checkpoints.has_become_full = true;
+    }
 }
 
 void voter_checkpoint_now(struct voter *voter)

@@ -297,6 +297,9 @@ struct voter_checkpoints {
     struct checkpoint_entry newest_entry;
     uint64_t log_bytes;            /* since then */
     uint64_t full_log_bytes;       /* logged without room, since the last flush began */
+    bool has_become_full;          /* since then too */
+    uint64_t spare_bytes;          /* for the compaction that the flush under way starts */
+    uint64_t peak_state_bytes;     /* the largest measurement since the newest checkpoint began */
     uint64_t absorbed_bytes;       /* of log, by the checkpoint that began last */
     uint64_t wanted;               /* one as soon as this index is applied; 0: none */
     struct timer timer;            /* armed: the log is worth one, if it goes on so slowly */

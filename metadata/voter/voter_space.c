@@ -9,6 +9,7 @@
 #include "metadata/voter/voter_state.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define COMPACTION_BYTES_MAX (UINT64_C(2) << 30) /* rewritten files exist twice until the next checkpoint */
 #define KEPT_BYTES_MAX       (UINT64_C(4) << 30) /* of the reserve, only for what frees space */
@@ -148,6 +149,24 @@ uint64_t voter_space_retention_bytes(const struct voter *voter)
     return limit_bytes;
 }
 
+/* A compaction frees space, so it may use half of the floor. The next checkpoint copies its files to every mirror. */
+uint64_t voter_space_spare_bytes(const struct voter *voter)
+{
+    uint64_t spare_bytes = COMPACTION_BYTES_MAX;
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        if (voter->dirs.mirrors[i].state != MIRROR_LIVE) {
+            continue;
+        }
+        const struct voter_dir_space *space = space_of(voter, i);
+        if (space == NULL) {
+            return 0;
+        }
+        const uint64_t taken_bytes = floor_bytes(space) / 2 + voter->space.accepted_bytes + voter->checkpoints.log_bytes;
+        spare_bytes = MIN(spare_bytes, space->free_bytes - MIN(space->free_bytes, taken_bytes));
+    }
+    return spare_bytes;
+}
+
 /* ---- where mirrors belong ---- */
 
 static bool is_suitable_mirror(const struct voter *voter, unsigned index)
@@ -257,6 +276,7 @@ static void on_report(struct task *task)
     if ((logged == VOTER_ROOM_ENOUGH) != (voter->space.logged == VOTER_ROOM_ENOUGH)) {
         voter_event(voter, logged == VOTER_ROOM_ENOUGH ? "metadata_full" : "metadata_has_room", "", "");
     }
+    voter_checkpoint_measured(voter, logged == VOTER_ROOM_ENOUGH && voter->space.logged != VOTER_ROOM_ENOUGH);
     if (voter->life.dead || voter->closing.begun) {
         return;
     }

@@ -285,6 +285,12 @@ static enum errc memory_flush(struct kv *kv, struct error *e)
     return ERRC_OK;
 }
 
+static void memory_reclaim(struct kv *kv, uint64_t spare_bytes)
+{
+    (void)kv;
+    (void)spare_bytes;
+}
+
 static const struct kv_vt memory_vt = {
     .close = memory_close,
     .get = memory_get,
@@ -308,6 +314,7 @@ static const struct kv_vt memory_vt = {
     .checkpoint = memory_checkpoint,
     .sizes = memory_sizes,
     .flush = memory_flush,
+    .reclaim = memory_reclaim,
 };
 
 struct kv *kv_memory_create(void)

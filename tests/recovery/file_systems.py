@@ -250,6 +250,27 @@ def the_metadata_survives_a_hidden_quota(world):
     assert_survives_limit(server, server.up, HIDDEN, sizes=(3500,), make_room=await_compaction)
 
 
+def scattered_deletes_free_the_metadata(world):
+    """The objects that stay share their files with the deleted ones. The operator restarts before anything is freed."""
+    def is_refilled():
+        equal(fill(model, 3500), 507, "the refusal")
+        return len(model.versions) >= stored_count + len(deleted) // 2
+
+    server = Single(world, "s", 1, "--dir-limit", "128MiB").up()
+    model = with_objects(server)
+    for _ in range(3):  # a start absorbs the log, which makes some room
+        equal(fill(model, 3500), 507, "the refusal")
+        server.up()
+    stored_count = len(model.versions)
+    deleted = [version for number, version in enumerate(model.versions) if version.key.startswith("fill") and number % 10 != 0]
+    for first in range(0, len(deleted), 1000):
+        server.s3().delete_all("plain", [version.key for version in deleted[first:first + 1000]])
+    server.up()
+    until("half of the deleted bytes fit again", is_refilled, 240, pause_seconds=2)
+    for version in model.versions[:stored_count:10]:
+        version.check(server.s3())
+
+
 def a_server_stops_at_its_cap(world):
     server = Single(world, "s", 3, "--dir-limit", "128MiB").up()
     equal(server.ask("status")["capacity"]["size_bytes"], 3 * 128 * MIB, "the size")
@@ -414,9 +435,9 @@ if __name__ == "__main__":
     run_cases("file_systems", [
         subvolumes_of_btrfs_are_one_disk, datasets_of_zfs_are_one_disk, partitions_fail_together_but_have_their_own_space,
         separate_file_systems_are_separate_disks, a_server_survives_the_quota_of_its_subvolume, a_server_survives_a_hidden_quota,
-        the_metadata_survives_a_hidden_quota, a_server_stops_at_its_cap, a_cap_below_what_is_stored_loses_nothing,
-        caps_do_not_exceed_their_pool, a_wrong_cap_is_refused, a_cluster_stops_at_its_caps, a_cluster_survives_its_quotas,
-        a_cap_in_the_file_names_a_directory_as_it_was_given, a_cluster_survives_hidden_quotas,
+        the_metadata_survives_a_hidden_quota, scattered_deletes_free_the_metadata, a_server_stops_at_its_cap,
+        a_cap_below_what_is_stored_loses_nothing, caps_do_not_exceed_their_pool, a_wrong_cap_is_refused, a_cluster_stops_at_its_caps,
+        a_cluster_survives_its_quotas, a_cap_in_the_file_names_a_directory_as_it_was_given, a_cluster_survives_hidden_quotas,
         a_voter_survives_the_quota_of_its_own_directory, unstable_inodes_are_named_and_fence_nothing,
         a_large_store_beyond_its_cap_takes_delete_markers, a_disk_that_returns_keeps_its_cap,
     ])

@@ -422,6 +422,12 @@ static void sim_sizes(struct kv *kv, struct kv_sizes *ret_sizes)
     *ret_sizes = (struct kv_sizes){ .disk_bytes = bytes };
 }
 
+static void sim_reclaim(struct kv *kv, uint64_t spare_bytes)
+{
+    (void)kv;
+    (void)spare_bytes;
+}
+
 static const struct kv_vt sim_vt = {
     .close = sim_close,
     .get = sim_get,
@@ -445,6 +451,7 @@ static const struct kv_vt sim_vt = {
     .checkpoint = sim_checkpoint,
     .sizes = sim_sizes,
     .flush = sim_flush,
+    .reclaim = sim_reclaim,
 };
 
 /* What a start finds: nothing of it is open, and some of it may be damaged. */

@@ -722,10 +722,65 @@ static void deleted_large_values_leave_a_map_at_rest(void **state)
         assert_int_equal(f.kv->vt->write(f.kv, batch, NULL), ERRC_OK);
         f.kv->vt->batch_destroy(batch);
         assert_int_equal(f.kv->vt->flush(f.kv, NULL), ERRC_OK);
+        f.kv->vt->reclaim(f.kv, 0);
         assert_true(deletes == 1 || disk_bytes(f.kv) > 200 * sizeof(value));
     }
     WAIT_UNTIL(disk_bytes(f.kv) <= sizeof(value));
     assert_true(disk_bytes(f.kv) <= sizeof(value));
+    fixture_done(&f);
+}
+
+static void nine_of_ten_delete(struct kv *kv)
+{
+    struct kv_batch *batch = kv->vt->batch_create(kv);
+    for (unsigned i = 0; i < BLOB_KEYS; i++) {
+        char key[32];
+        (void)snprintf(key, sizeof(key), "%08u", i);
+        if (i % 10 != 0) {
+            kv->vt->batch_delete(batch, slice_str(key));
+        }
+    }
+    assert_int_equal(kv->vt->write(kv, batch, NULL), ERRC_OK);
+    kv->vt->batch_destroy(batch);
+    assert_int_equal(kv->vt->flush(kv, NULL), ERRC_OK);
+}
+
+static void only_a_tenth_remains(struct kv *kv)
+{
+    WAIT_UNTIL(disk_bytes(kv) < BLOB_KEYS * BLOB_BYTES / 5);
+    assert_in_range(disk_bytes(kv), BLOB_KEYS * BLOB_BYTES / 10, BLOB_KEYS * BLOB_BYTES / 5);
+}
+
+static void a_few_live_values_do_not_keep_their_files(void **state)
+{
+    (void)state;
+    struct fixture f = { .kv = NULL };
+    fixture_init_blobs(&f, 1024);
+    blobs_put(f.kv, 0, 1);
+    nine_of_ten_delete(f.kv);
+    f.kv->vt->reclaim(f.kv, UINT64_MAX);
+    only_a_tenth_remains(f.kv);
+    fixture_done(&f);
+}
+
+static void live_values_move_only_when_their_copy_fits(void **state)
+{
+    (void)state;
+    struct fixture f = { .kv = NULL };
+    struct kv_sizes sizes = { .flushed_files = 1 };
+    fixture_init_blobs(&f, 1024);
+    blobs_put(f.kv, 0, 1);
+    nine_of_ten_delete(f.kv);
+    f.kv->vt->reclaim(f.kv, BLOB_BYTES);
+    REPEAT_UNTIL(sizes.flushed_files == 0) {
+        f.kv->vt->sizes(f.kv, &sizes);
+    }
+    assert_true(disk_bytes(f.kv) > BLOB_KEYS * BLOB_BYTES);
+
+    /* The deletions are gone now, and the garbage that they have left needs no room. */
+    assert_int_equal(f.kv->vt->flush(f.kv, NULL), ERRC_OK);
+    f.kv->vt->reclaim(f.kv, BLOB_KEYS * BLOB_BYTES / 5);
+    only_a_tenth_remains(f.kv);
     fixture_done(&f);
 }
 
@@ -749,6 +804,8 @@ int main(void)
         cmocka_unit_test(a_get_reads_blocks_whatever_the_table),
         cmocka_unit_test(a_reader_has_deletions_cleaned_up),
         cmocka_unit_test(deleted_large_values_leave_a_map_at_rest),
+        cmocka_unit_test(a_few_live_values_do_not_keep_their_files),
+        cmocka_unit_test(live_values_move_only_when_their_copy_fits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

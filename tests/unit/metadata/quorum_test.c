@@ -1281,6 +1281,57 @@ static void a_full_follower_keeps_up_but_does_not_work(void **state)
     world_done(&w);
 }
 
+static void settings_fill(struct world *w, size_t value_bytes)
+{
+    char name[32];
+    char *value = mem_zalloc(value_bytes + 1);
+    memset(value, 'v', value_bytes);
+    for (unsigned i = 0; i < 400; i++) {
+        (void)snprintf(name, sizeof(name), "large%u", i);
+        assert_int_equal(put(leader_of(w), name, value), ERRC_OK);
+    }
+    mem_free(value);
+}
+
+/* Whether this measurement leads to a checkpoint of a voter that has no other reason for one. */
+static bool measurement_checkpoints(struct member *m, uint64_t free_bytes)
+{
+    const uint64_t index = status_of(m)->checkpoint_index;
+    space_report(m, free_bytes);
+    env_sim_run_ms(m->world->sim, 80000);
+    return status_of(m)->checkpoint_index > index;
+}
+
+/* The simulated state shrinks at once. Its measurement comes late, as after a compaction that outlasts the checkpoint. */
+static void a_state_that_has_shrunk_gets_one_checkpoint(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w, 53, 0);
+    struct member *leader = leader_of(&w);
+    settings_fill(&w, 4000);
+    space_report(leader, 500 << 20);
+    settings_fill(&w, 1);
+    env_sim_run_ms(w.sim, 80000);
+    assert_true(measurement_checkpoints(leader, 500 << 20));
+    assert_false(measurement_checkpoints(leader, 500 << 20));
+    world_done(&w);
+}
+
+static void a_voter_that_becomes_full_gets_one_checkpoint(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w, 54, 0);
+    struct member *full = follower_of(&w);
+    assert_false(measurement_checkpoints(full, 500 << 20));
+    put_many(&w, 10, 11);
+    assert_true(measurement_checkpoints(full, 55 << 20));
+    put_many(&w, 11, 12);
+    assert_false(measurement_checkpoints(full, 55 << 20));
+    world_done(&w);
+}
+
 static void lead_give(struct world *w)
 {
     atomic_bool handed = false;
@@ -2336,6 +2387,8 @@ int main(void)
         cmocka_unit_test(a_leader_whose_disk_hangs_gives_the_lead_away),
         cmocka_unit_test(a_follower_whose_disk_hangs_does_not_count),
         cmocka_unit_test(a_full_follower_keeps_up_but_does_not_work),
+        cmocka_unit_test(a_state_that_has_shrunk_gets_one_checkpoint),
+        cmocka_unit_test(a_voter_that_becomes_full_gets_one_checkpoint),
         cmocka_unit_test(a_lone_voter_shares_no_entry_that_it_lost),
         cmocka_unit_test(a_leader_that_cannot_read_gives_the_lead_away),
         cmocka_unit_test(a_hand_over_is_done_when_another_leads),
