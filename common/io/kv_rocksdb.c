@@ -29,7 +29,7 @@
 #define BLOCK_BYTES (16u << 10)
 #define BLOCKS_PER_TABLE_MIN 32      /* of tables that were asked to be small */
 #define BLOB_FILE_BYTES (64ull << 20)
-#define BLOB_GC_FORCE_RATIO 0.3     /* while blobs are collected: the oldest files get a compaction once this part is garbage */
+#define BLOB_GC_FORCE_RATIO    0.3              /* while blobs are collected: the oldest files get a compaction once this part is garbage */
 #define TABLE_BYTES (32ull << 20)    /* of one table; the first level that is merged holds as much */
 #define TABLE_BYTES_MAX        (256ull << 20)
 #define TABLES_WANTED          2048       /* a map that needs more gets larger ones */

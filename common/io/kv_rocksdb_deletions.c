@@ -16,8 +16,8 @@
 #define MEMTABLE_DELETIONS_MAX 8192
 #define LEVEL_LAST 6
 #define DELETED_SHARE 16      /* where one entry of so many is a deletion, the values behind them are worth a compaction */
-#define BLOB_GC_BEGIN_PERCENT 30 /* of all blob bytes garbage: compactions move live blobs out of old files */
-#define BLOB_GC_END_PERCENT   15 /* and stop at this */
+#define BLOB_GC_BEGIN_PERCENT  30      /* of all blob bytes garbage: compactions move live blobs out of old files */
+#define BLOB_GC_END_PERCENT    15      /* and stop at this */
 
 uint64_t rocks_deletions_passed(void)
 {

@@ -16,7 +16,7 @@
 #define FLUSHED_MS      10000
 #define OLD_LOG_SHARE   16 /* of the log that asks for a checkpoint at once */
 #define FULL_LOG_BYTES      16384
-#define SHRUNK_SHARE        8 /* a state that has lost this fraction of its size is worth a checkpoint, */
+#define SHRUNK_SHARE        8                   /* a state that has lost this fraction of its size is worth a checkpoint, */
 #define SHRUNK_BYTES_MIN    (UINT64_C(1) << 20) /* unless that is less than this */
 
 static bool has_sound_other(const struct voter *voter, unsigned index)

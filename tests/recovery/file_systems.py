@@ -251,24 +251,27 @@ def the_metadata_survives_a_hidden_quota(world):
 
 
 def scattered_deletes_free_the_metadata(world):
-    """The objects that stay share their files with the deleted ones. The operator restarts before anything is freed."""
-    def is_refilled():
+    """The objects that stay share their files with the deleted ones."""
+    def stays_full():
+        """A start absorbs the log, which makes some room."""
+        stored_count = len(model.versions)
+        server.up()
         equal(fill(model, 3500), 507, "the refusal")
-        return len(model.versions) >= stored_count + len(deleted) // 2
+        return len(model.versions) - stored_count < 200
 
     server = Single(world, "s", 1, "--dir-limit", "128MiB").up()
     model = with_objects(server)
-    for _ in range(3):  # a start absorbs the log, which makes some room
-        equal(fill(model, 3500), 507, "the refusal")
-        server.up()
-    stored_count = len(model.versions)
-    deleted = [version for number, version in enumerate(model.versions) if version.key.startswith("fill") and number % 10 != 0]
+    until("the store stays full", stays_full, 300)
+    full_bytes = metadata_bytes(server.disks[0])
+    filled = [version for version in model.versions if version.key.startswith("fill")]
+    deleted = [version.key for number, version in enumerate(filled) if number % 10 != 0]
     for first in range(0, len(deleted), 1000):
-        server.s3().delete_all("plain", [version.key for version in deleted[first:first + 1000]])
-    server.up()
-    until("half of the deleted bytes fit again", is_refilled, 240, pause_seconds=2)
-    for version in model.versions[:stored_count:10]:
-        version.check(server.s3())
+        server.s3().delete_all("plain", deleted[first:first + 1000])
+    until("the metadata has shrunk", lambda: metadata_bytes(server.disks[0]) < full_bytes / 4, 180)
+    until("writes are accepted again", lambda: server.s3().put("plain", "again", os.urandom(3500)).status == 200)
+    s3 = server.s3()
+    for version in filled[::10]:
+        version.check(s3)
 
 
 def a_server_stops_at_its_cap(world):
