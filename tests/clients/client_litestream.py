@@ -22,7 +22,8 @@ def run(server, counter):
     os.makedirs(folder)
     database, restored, config = (os.path.join(folder, name) for name in ("app.db", "restored.db", "litestream.yml"))
     with open(config, "w", encoding="utf-8") as f:
-        f.write(f"dbs:\n  - path: {database}\n    replica:\n      type: s3\n      bucket: litestream\n      path: app\n"
+        f.write(f"dbs:\n  - path: {database}\n    busy-timeout: 60s\n"  # the writer below hardly ever releases SQLite's lock
+                "    replica:\n      type: s3\n      bucket: litestream\n      path: app\n"
                 f"      endpoint: {server.url}\n      region: us-east-1\n      force-path-style: true\n      sync-interval: 100ms\n")
     server.s3().make_bucket("litestream")
     rows_written = 0
