@@ -69,8 +69,8 @@ struct kv_vt {
     /* Everything written so far survives a crash once this has returned OK. */
     enum errc (*flush)(struct kv *kv, struct error *e);
     /* After a flush: starts to give back the space of deleted values, in the background. It copies the live values around them only if
-     * the copy fits into spare_bytes. */
-    void (*reclaim)(struct kv *kv, uint64_t spare_bytes);
+     * the copy fits into spare_bytes. Returns whether compactions are at work; another call then continues where they have ended. */
+    bool (*reclaim)(struct kv *kv, uint64_t spare_bytes);
 };
 
 struct kv {

@@ -14,7 +14,9 @@
 #include "common/base/mem.h"
 #include "common/io/thread_supply.h"
 
+#include <dirent.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <linux/fs.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -28,8 +30,7 @@
 #define MEMTABLE_BLOOM_RATIO   0.01
 #define BLOCK_BYTES (16u << 10)
 #define BLOCKS_PER_TABLE_MIN 32      /* of tables that were asked to be small */
-#define BLOB_FILE_BYTES (64ull << 20)
-#define BLOB_GC_FORCE_RATIO    0.3              /* while blobs are collected: the oldest files get a compaction once this part is garbage */
+#define BLOB_FILE_BYTES        (64ull << 20)
 #define TABLE_BYTES (32ull << 20)    /* of one table; the first level that is merged holds as much */
 #define TABLE_BYTES_MAX        (256ull << 20)
 #define TABLES_WANTED          2048       /* a map that needs more gets larger ones */
@@ -164,6 +165,7 @@ static void rocks_close(struct kv *kv)
     rocksdb_readoptions_destroy(rocks->read);
     rocksdb_writeoptions_destroy(rocks->write);
     rocksdb_options_destroy(rocks->options);
+    mem_free(rocks->path);
     mem_free(rocks);
 }
 
@@ -289,6 +291,29 @@ static void rocks_iterator_destroy(struct kv_iterator *it)
     mem_free(it);
 }
 
+/* RocksDB 7.8 cannot write our log level into its file of options. It leaves the unfinished file behind at each change. */
+static void unfinished_options_remove(const char *path)
+{
+    DIR *dir = opendir(path);
+    if (dir == NULL) {
+        return;
+    }
+    for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir)) {
+        if (fnmatch("OPTIONS-*.dbtmp", entry->d_name, 0) == 0) {
+            (void)unlinkat(dirfd(dir), entry->d_name, 0);
+        }
+    }
+    (void)closedir(dir);
+}
+
+enum errc rocks_options_set(struct rocks *rocks, int count, const char *const keys[], const char *const values[])
+{
+    char *text = NULL;
+    rocksdb_set_options(rocks->db, count, keys, values, &text);
+    unfinished_options_remove(rocks->path);
+    return rocks_check(text, NULL, "options");
+}
+
 /* Every start and every checkpoint handles each file, so a large map gets large tables. A failure only delays that. */
 static void rocks_table_tune(struct rocks *rocks)
 {
@@ -301,12 +326,11 @@ static void rocks_table_tune(struct rocks *rocks)
     if (wanted_bytes == current_bytes) {
         return;
     }
-    char number[24], *text = NULL;
+    char number[24];
     (void)snprintf(number, sizeof(number), "%llu", (unsigned long long)wanted_bytes);
     const char *const keys[] = { "target_file_size_base", "max_bytes_for_level_base" };
     const char *const values[] = { number, number };
-    rocksdb_set_options(rocks->db, 2, keys, values, &text);
-    if (rocks_check(text, NULL, "table size") == ERRC_OK) {
+    if (rocks_options_set(rocks, 2, keys, values) == ERRC_OK) {
         atomic_store(&rocks->table_bytes, wanted_bytes);
     }
 }
@@ -418,7 +442,6 @@ static void rocks_blob_options(rocksdb_options_t *options, size_t blob_min_bytes
     rocksdb_options_set_blob_file_size(options, BLOB_FILE_BYTES);
     rocksdb_options_set_enable_blob_gc(options, 1);
     rocksdb_options_set_blob_gc_age_cutoff(options, 0); /* rocks_blob_tune raises it */
-    rocksdb_options_set_blob_gc_force_threshold(options, BLOB_GC_FORCE_RATIO);
 }
 
 static int rocks_background_threads(const struct kv_options *given)
@@ -527,6 +550,7 @@ static enum errc rocks_open(struct kv_factory *factory, const char *path, const 
     }
     struct rocks *rocks = mem_zalloc(sizeof(*rocks));
     rocks->kv.vt = &rocks_vt;
+    rocks->path = mem_strdup(path);
     rocks->table_bytes = given->table_bytes > 0 ? 0 : TABLE_BYTES;
     rocks->has_blobs = given->blob_min_bytes > 0;
     rocks->background_threads = rocks_background_threads(given);

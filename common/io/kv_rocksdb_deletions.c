@@ -76,14 +76,12 @@ static bool has_many_deletions(struct rocks *rocks)
 /* A failure only delays the collection. */
 static void blob_gc_set(struct rocks *rocks, enum rocks_blob_gc wanted)
 {
-    static const char *const cutoffs[] = { [BLOB_GC_NONE] = "0", [BLOB_GC_OLDER_HALF] = "0.5", [BLOB_GC_ALL] = "1" };
-    const char *const key = "blob_garbage_collection_age_cutoff";
-    char *text = NULL;
-    if (wanted == atomic_load(&rocks->blob_gc)) {
-        return;
-    }
-    rocksdb_set_options(rocks->db, 1, &key, &cutoffs[wanted], &text);
-    if (rocks_check(text, NULL, "blob collection") == ERRC_OK) {
+    /* The second is the part of the oldest files that must be garbage, for RocksDB to start a compaction of its own. */
+    static const char *const keys[] = { "blob_garbage_collection_age_cutoff", "blob_garbage_collection_force_threshold" };
+    static const char *const values[][2] = { [BLOB_GC_NONE] = { "0", "1" },
+                                             [BLOB_GC_OLDER_HALF] = { "0.5", "0.3" },
+                                             [BLOB_GC_ALL] = { "1", "0.06" } };
+    if (wanted != atomic_load(&rocks->blob_gc) && rocks_options_set(rocks, 2, keys, values[wanted]) == ERRC_OK) {
         atomic_store(&rocks->blob_gc, wanted);
     }
 }
@@ -104,35 +102,41 @@ void rocks_blob_tune(struct rocks *rocks)
     blob_gc_set(rocks, garbage_bytes > all_bytes / 100 * percent ? BLOB_GC_OLDER_HALF : BLOB_GC_NONE);
 }
 
-/* What a compaction of the whole map writes at most. */
-static uint64_t copy_bytes(struct rocks *rocks)
+/* In this order, a compaction that begins between the two questions is seen. */
+static bool is_compacting(struct rocks *rocks)
 {
-    const uint64_t garbage_bytes = rocks_property(rocks, "rocksdb.live-blob-file-garbage-size");
-    const uint64_t all_bytes = rocks_property(rocks, "rocksdb.live-blob-file-size") + rocks_property(rocks, "rocksdb.live-sst-files-size");
-    return all_bytes - MIN(all_bytes, garbage_bytes);
+    return rocks_property(rocks, "rocksdb.compaction-pending") > 0 || rocks_property(rocks, "rocksdb.num-running-compactions") > 0;
 }
 
 /*
  * Nobody walks a map at rest, and no table comes that would start a compaction: large values that packing has deleted would stay.
- * One live value keeps its whole blob file, and no second compaction would follow, so this one empties all the files. With that cutoff,
- * RocksDB also starts by itself on files whose garbage it already knows.
+ * Each call moves the deletions down by one level. One live value keeps its whole blob file, so the compactions empty all the files.
+ * With that cutoff, RocksDB also starts by itself on files whose garbage it already knows.
  */
-void rocks_reclaim(struct kv *kv, uint64_t spare_bytes)
+bool rocks_reclaim(struct kv *kv, uint64_t spare_bytes)
 {
     struct rocks *rocks = rocks_of(kv);
     char *text = NULL;
     if (!rocks->has_blobs) {
-        return;
+        return false;
     }
+    if (is_compacting(rocks)) {
+        return true;
+    }
+    const uint64_t blob_bytes = rocks_property(rocks, "rocksdb.live-blob-file-size");
+    const uint64_t garbage_bytes = MIN(blob_bytes, rocks_property(rocks, "rocksdb.live-blob-file-garbage-size"));
+    const uint64_t copy_bytes = rocks_property(rocks, "rocksdb.live-sst-files-size") + blob_bytes - garbage_bytes;
     const bool has_deletions = has_many_deletions(rocks);
-    const bool has_garbage = atomic_load(&rocks->blob_gc) != BLOB_GC_NONE;
-    if ((has_deletions || has_garbage) && copy_bytes(rocks) <= spare_bytes) {
+    if ((has_deletions || garbage_bytes > blob_bytes / DELETED_SHARE) && copy_bytes <= spare_bytes) {
         blob_gc_set(rocks, BLOB_GC_ALL);
+    } else {
+        rocks_blob_tune(rocks);
     }
     if (has_deletions) {
         rocksdb_suggest_compact_range(rocks->db, NULL, 0, NULL, 0, &text);
         (void)rocks_check(text, NULL, "compaction"); /* only a hint */
     }
+    return is_compacting(rocks);
 }
 
 /* RocksDB takes no suggestion for the last level that has tables, and in a young map that is the first. */

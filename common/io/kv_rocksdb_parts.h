@@ -18,6 +18,7 @@ enum rocks_blob_gc { BLOB_GC_NONE, BLOB_GC_OLDER_HALF, BLOB_GC_ALL };
 struct rocks {
     struct kv kv;
     rocksdb_t *db;
+    char *path;
     rocksdb_options_t *options;
     rocksdb_writeoptions_t *write;
     rocksdb_readoptions_t *read;
@@ -39,6 +40,7 @@ static inline struct rocks *rocks_of(struct kv *kv)
 /* Consumes RocksDB's error text, which may be NULL: then OK. */
 enum errc rocks_check(char *text, struct error *e, const char *what);
 
+enum errc rocks_options_set(struct rocks *rocks, int count, const char *const keys[], const char *const values[]);
 uint64_t rocks_property(struct rocks *rocks, const char *name); /* 0 where RocksDB does not say */
 uint64_t rocks_level_files(struct rocks *rocks, unsigned level);
 
@@ -49,7 +51,7 @@ uint64_t rocks_deletions_passed(void); /* by all walks of this thread so far */
 void rocks_deletions_note(struct rocks *rocks, uint64_t passed, struct slice first, struct slice end);
 void rocks_bottom_make(struct rocks *rocks); /* may block, for as long as a compaction of a small map takes */
 void rocks_blob_tune(struct rocks *rocks);
-void rocks_reclaim(struct kv *kv, uint64_t spare_bytes); /* see common/base/kv.h */
+bool rocks_reclaim(struct kv *kv, uint64_t spare_bytes); /* see common/base/kv.h */
 
 /* ---- kv_rocksdb_batch.c: see common/base/kv.h ---- */
 

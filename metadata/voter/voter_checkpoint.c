@@ -5,7 +5,6 @@
 #include "common/base/list.h"
 
 #include <limits.h>
-#include <sys/param.h>
 
 #define NS_PER_MS       1000000u
 #define READ_PAUSE_NS   UINT64_C(10000000000)
@@ -16,8 +15,8 @@
 #define FLUSHED_MS      10000
 #define OLD_LOG_SHARE   16 /* of the log that asks for a checkpoint at once */
 #define FULL_LOG_BYTES      16384
-#define SHRUNK_SHARE        8                   /* a state that has lost this fraction of its size is worth a checkpoint, */
-#define SHRUNK_BYTES_MIN    (UINT64_C(1) << 20) /* unless that is less than this */
+#define RECLAIM_STEP_MS     1000
+#define RECLAIM_STEPS_MAX   120 /* then a checkpoint frees the files that have been replaced so far */
 
 static bool has_sound_other(const struct voter *voter, unsigned index)
 {
@@ -162,24 +161,24 @@ static void timer_begin(struct voter *voter, uint64_t delay_ms)
     timer_start(voter->executor, &voter->checkpoints.timer, delay_ms);
 }
 
-/* The newest checkpoint keeps the files that a later compaction has replaced. */
-static bool has_shrunk(const struct voter *voter)
+static bool is_worth_checkpoint(const struct voter *voter)
 {
-    const uint64_t peak_bytes = voter->checkpoints.peak_state_bytes;
-    return peak_bytes >= voter->space.state_bytes + MAX(peak_bytes / SHRUNK_SHARE, SHRUNK_BYTES_MIN);
+    const struct voter_checkpoints *checkpoints = &voter->checkpoints;
+    if (voter_own_room(voter) == VOTER_ROOM_EXHAUSTED) {
+        return checkpoints->flushed && voter_space_fits_checkpoint(voter); /* only the second step frees what a compaction has replaced */
+    }
+    return checkpoints->log_bytes >= voter->checkpoint_log_bytes / OLD_LOG_SHARE || checkpoints->full_log_bytes >= FULL_LOG_BYTES ||
+           checkpoints->is_flush_due || checkpoints->flushed;
 }
 
 /*
  * What a log holds stands in the state too: on a server at rest it would take as much again for ever. So a log that is worth it gets a
- * checkpoint after a minute, in two steps: the state is flushed, which lets RocksDB drop what was deleted; a little later what is left
- * of it is taken, and not what it was. What a full voter logs is mostly deletes, and only these two steps give their space back.
+ * checkpoint after a minute, in two steps: the state is flushed, which lets RocksDB drop what was deleted; after those compactions, what
+ * is left of it is taken, and not what it was. What a full voter logs is mostly deletes, and only these two steps give their space back.
  */
 static void old_log_look(struct voter *voter)
 {
-    const bool may_free = voter->checkpoints.full_log_bytes >= FULL_LOG_BYTES || voter->checkpoints.has_become_full || has_shrunk(voter);
-    bool worth = (voter->checkpoints.log_bytes >= voter->checkpoint_log_bytes / OLD_LOG_SHARE || may_free || voter->checkpoints.flushed) &&
-                 voter_own_room(voter) != VOTER_ROOM_EXHAUSTED; /* then voter_space.c decides whether one fits */
-    if (!worth) {
+    if (!is_worth_checkpoint(voter)) {
         timer_stop(voter->executor, &voter->checkpoints.timer);
         voter->checkpoints.flushed = false;
     } else if (!voter->checkpoints.timer.armed && voter->checkpoints.wanted == 0) {
@@ -194,21 +193,30 @@ static void flush_done(struct task *task)
     voter->checkpoints.store = NULL;
     voter->checkpoints.under_way = false;
     voter->checkpoints.flushed = true; /* or it failed: then the checkpoint says why */
-    timer_begin(voter, FLUSHED_MS);
+    voter->checkpoints.reclaim_steps++;
+    timer_begin(voter, voter->checkpoints.is_reclaiming ? RECLAIM_STEP_MS : FLUSHED_MS);
     voter_advance(voter);
 }
 
-/* On the copier. */
+/* On the copier. Only the first step flushes, so that new deletes cannot keep the compactions going. */
 static void flush_run(struct task *task)
 {
     struct voter *voter = container_of(task, struct voter, checkpoints.task);
     struct kv *kv = voter->checkpoints.store->kv;
     error_clear(&voter->checkpoints.error);
-    if (kv->vt->flush(kv, &voter->checkpoints.error) == ERRC_OK) {
-        kv->vt->reclaim(kv, voter->checkpoints.spare_bytes);
-    }
+    const bool is_flushed = voter->checkpoints.reclaim_steps > 0 || kv->vt->flush(kv, &voter->checkpoints.error) == ERRC_OK;
+    voter->checkpoints.is_reclaiming = is_flushed && kv->vt->reclaim(kv, voter->checkpoints.spare_bytes);
     task->run = flush_done;
     executor_post(voter->executor, task);
+}
+
+static void flush_step(struct voter *voter)
+{
+    voter->checkpoints.under_way = true;
+    voter->checkpoints.spare_bytes = voter->checkpoints.is_space_needed ? voter_space_spare_bytes(voter) : 0;
+    voter->checkpoints.store = voter_store_acquire(voter);
+    voter->checkpoints.task.run = flush_run;
+    executor_post(voter->copier, &voter->checkpoints.task);
 }
 
 void voter_checkpoint_at(struct voter *voter, uint64_t index)
@@ -231,19 +239,31 @@ static void on_timer(struct task *task)
     struct voter *voter = container_of(timer, struct voter, checkpoints.timer);
     bool busy = voter->checkpoints.under_way || voter->fetch.under_way || voter->join.mirror >= 0 || voter->stores.now == NULL ||
                 voter->closing.begun;
-    if (voter->checkpoints.flushed) {
+    /* `busy` comes first: the copier writes is_reclaiming during its step. */
+    const bool is_reclaiming = !busy && voter->checkpoints.flushed && voter->checkpoints.is_reclaiming;
+    if (is_reclaiming && voter->checkpoints.reclaim_steps < RECLAIM_STEPS_MAX) {
+        flush_step(voter);
+    } else if (voter->checkpoints.flushed) {
         voter->checkpoints.flushed = false;
+        voter->checkpoints.is_flush_due |= is_reclaiming;
         voter_checkpoint_ask(voter);
         voter_advance(voter);
     } else if (!busy) { /* else old_log_look() begins anew */
-        voter->checkpoints.under_way = true;
+        voter->checkpoints.is_space_needed = voter->checkpoints.is_flush_due || voter->checkpoints.full_log_bytes > 0;
         voter->checkpoints.full_log_bytes = 0;
-        voter->checkpoints.has_become_full = false;
-        voter->checkpoints.spare_bytes = voter_space_spare_bytes(voter);
-        voter->checkpoints.store = voter_store_acquire(voter);
-        voter->checkpoints.task.run = flush_run;
-        executor_post(voter->copier, &voter->checkpoints.task);
+        voter->checkpoints.is_flush_due = false;
+        voter->checkpoints.reclaim_steps = 0;
+        flush_step(voter);
     }
+}
+
+/* Under load, new tables start compactions by themselves. A full voter has no such load, so it continues later. */
+static void reclaim_interrupt(struct voter *voter)
+{
+    if (voter->checkpoints.is_reclaiming && voter_own_room(voter) != VOTER_ROOM_ENOUGH) {
+        voter->checkpoints.is_flush_due = true;
+    }
+    voter->checkpoints.is_reclaiming = false;
 }
 
 void voter_checkpoint_begin(struct voter *voter)
@@ -264,7 +284,7 @@ void voter_checkpoint_begin(struct voter *voter)
     voter->checkpoints.pinned_index = voter->peers == NULL ? voter_retention_single_pin(voter) : 0;
     voter->checkpoints.absorbed_bytes = voter->checkpoints.log_bytes;
     voter->checkpoints.log_bytes = 0;
-    voter->checkpoints.peak_state_bytes = voter->space.state_bytes;
+    reclaim_interrupt(voter);
     voter->checkpoints.next = (struct checkpoint_info){ voter->applied.index, window_term(&voter->window, voter->applied.index) };
     entry_copy(voter, voter->applied.index, &voter->checkpoints.next_entry);
     voter->checkpoints.store = voter_store_acquire(voter);
@@ -311,11 +331,10 @@ void voter_checkpoint_log(struct voter *voter, uint64_t bytes)
 }
 
 /* Earlier deletes may hold space, also those before a restart. Nobody has asked for that compaction, so it must fit. */
-void voter_checkpoint_measured(struct voter *voter, bool has_become_full)
+void voter_checkpoint_full(struct voter *voter)
 {
-    voter->checkpoints.peak_state_bytes = MAX(voter->checkpoints.peak_state_bytes, voter->space.state_bytes);
-    if (has_become_full && voter->space.state_bytes <= voter_space_spare_bytes(voter)) {
-        voter->checkpoints.has_become_full = true;
+    if (voter->space.state_bytes <= voter_space_spare_bytes(voter)) {
+        voter->checkpoints.is_flush_due = true;
     }
 }
 

@@ -232,6 +232,7 @@ struct voter_space {
     bool is_full[VOTER_DIRS_MAX];  /* each mirror, since a refusal or a measurement. Only a measurement ends that */
     bool was_full[VOTER_DIRS_MAX]; /* before the measurement */
     bool saw_checkpoint;           /* one was under way at the measurement */
+    uint64_t probed_ns;            /* when a refusal last caused an empty entry */
 };
 
 /* Commands that wait for an entry. Written by voter_queue.c. */
@@ -297,13 +298,15 @@ struct voter_checkpoints {
     struct checkpoint_entry newest_entry;
     uint64_t log_bytes;            /* since then */
     uint64_t full_log_bytes;       /* logged without room, since the last flush began */
-    bool has_become_full;          /* since then too */
-    uint64_t spare_bytes;          /* for the compaction that the flush under way starts */
-    uint64_t peak_state_bytes;     /* the largest measurement since the newest checkpoint began */
+    bool is_flush_due;             /* whatever the log holds, because space may be waiting to be freed */
     uint64_t absorbed_bytes;       /* of log, by the checkpoint that began last */
     uint64_t wanted;               /* one as soon as this index is applied; 0: none */
     struct timer timer;            /* armed: the log is worth one, if it goes on so slowly */
     bool flushed;                  /* its first half is done (old_log_look) */
+    bool is_reclaiming;            /* and the compactions after it were still at work when the copier last looked */
+    unsigned reclaim_steps;        /* how often it has looked since the flush */
+    bool is_space_needed;          /* enough to copy live values for it: the voter was full before that flush */
+    uint64_t spare_bytes;          /* for the compaction that the copier's step may start */
 
     bool under_way;
     struct checkpoint_info next;

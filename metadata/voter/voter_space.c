@@ -16,6 +16,7 @@
 #define ORDINARY_PERCENT     60 /* of the reserve stays free of ordinary commands. Shards and their compaction reach into the rest */
 #define RESUME_PERCENT       10 /* of the reserve, besides, before a voter that has been full accepts them again */
 #define TIGHT_LOG_SHARE      8  /* on a nearly full disk, a log of this fraction of the reserve gets a checkpoint */
+#define PROBE_PAUSE_NS       UINT64_C(30000000000)
 #define RETENTION_BYTES      (UINT64_C(4) << 30) /* by default, plus twice the state: a larger one takes longer to copy */
 
 /* NULL: it has not been measured. */
@@ -43,6 +44,11 @@ static uint64_t floor_bytes(const struct voter_dir_space *space)
     return space->reserve_bytes / 100 * ORDINARY_PERCENT;
 }
 
+static uint64_t kept_bytes(const struct voter_dir_space *space)
+{
+    return MIN(space->reserve_bytes / 2, KEPT_BYTES_MAX);
+}
+
 /* The estimate of what is promised varies, so without a margin a full voter would accept a command now and then. */
 static bool has_room(const struct voter *voter, unsigned index, const struct voter_dir_space *space)
 {
@@ -56,8 +62,7 @@ static enum voter_room mirror_room(const struct voter *voter, unsigned index)
     if (space == NULL || has_room(voter, index, space)) {
         return VOTER_ROOM_ENOUGH;
     }
-    const uint64_t kept_bytes = space->reserve_bytes / 2 < KEPT_BYTES_MAX ? space->reserve_bytes / 2 : KEPT_BYTES_MAX;
-    return space->free_bytes >= kept_bytes + voter->space.accepted_bytes ? VOTER_ROOM_RESERVE : VOTER_ROOM_EXHAUSTED;
+    return space->free_bytes >= kept_bytes(space) + voter->space.accepted_bytes ? VOTER_ROOM_RESERVE : VOTER_ROOM_EXHAUSTED;
 }
 
 static void full_mirrors_note(struct voter *voter)
@@ -113,6 +118,16 @@ enum voter_room voter_room(const struct voter *voter)
     return own > voter->space.majority ? own : voter->space.majority;
 }
 
+/* A full follower frees space with a checkpoint, which needs an entry after its last one. Refused commands would never bring it. */
+static void followers_probe(struct voter *voter)
+{
+    const uint64_t now_ns = env_now_ns(voter->env);
+    if (voter->peers != NULL && (voter->space.probed_ns == 0 || now_ns - voter->space.probed_ns >= PROBE_PAUSE_NS)) {
+        voter->space.probed_ns = now_ns;
+        voter_probe(voter);
+    }
+}
+
 enum errc voter_space_admit(struct voter *voter, struct slice command, struct error *e)
 {
     if (voter->space.majority != VOTER_ROOM_ENOUGH) {
@@ -123,6 +138,7 @@ enum errc voter_space_admit(struct voter *voter, struct slice command, struct er
         const enum machine_growth growth = machine_command_growth(voter->stores.now->machine, command);
         if (growth == GROWTH_ORDINARY || (growth == GROWTH_ESSENTIAL && room == VOTER_ROOM_EXHAUSTED)) {
             full_mirrors_note(voter);
+            followers_probe(voter);
             return error_set(e, ERRC_NO_SPACE, "the disks that hold the metadata are full: delete object versions, or add space");
         }
     }
@@ -149,7 +165,7 @@ uint64_t voter_space_retention_bytes(const struct voter *voter)
     return limit_bytes;
 }
 
-/* A compaction frees space, so it may use half of the floor. The next checkpoint copies its files to every mirror. */
+/* A compaction frees space, so it may use all but the kept bytes. The next checkpoint copies its files to every mirror. */
 uint64_t voter_space_spare_bytes(const struct voter *voter)
 {
     uint64_t spare_bytes = COMPACTION_BYTES_MAX;
@@ -161,7 +177,7 @@ uint64_t voter_space_spare_bytes(const struct voter *voter)
         if (space == NULL) {
             return 0;
         }
-        const uint64_t taken_bytes = floor_bytes(space) / 2 + voter->space.accepted_bytes + voter->checkpoints.log_bytes;
+        const uint64_t taken_bytes = kept_bytes(space) + voter->space.accepted_bytes + voter->checkpoints.log_bytes;
         spare_bytes = MIN(spare_bytes, space->free_bytes - MIN(space->free_bytes, taken_bytes));
     }
     return spare_bytes;
@@ -237,6 +253,17 @@ void voter_space_relieve(struct voter *voter)
 
 /* ---- measurements ---- */
 
+bool voter_space_fits_checkpoint(const struct voter *voter)
+{
+    for (unsigned i = 0; i < voter->dirs.count; i++) {
+        const struct voter_dir_space *space = voter->dirs.mirrors[i].state == MIRROR_LIVE ? space_of(voter, i) : NULL;
+        if (space != NULL && space->free_bytes < voter->checkpoints.log_bytes) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Deletes make the log grow too. Its usual length may be more than the reserve of a small disk. */
 static bool log_is_too_long(const struct voter *voter)
 {
@@ -247,12 +274,9 @@ static bool log_is_too_long(const struct voter *voter)
         if (space == NULL || space->free_bytes >= 2 * space->reserve_bytes + promised_bytes(voter)) {
             continue;
         }
-        if (space->free_bytes < log_bytes) {
-            return false; /* the checkpoint would not fit */
-        }
         is_too_long = is_too_long || log_bytes > space->reserve_bytes / TIGHT_LOG_SHARE;
     }
-    return is_too_long;
+    return is_too_long && voter_space_fits_checkpoint(voter);
 }
 
 struct space_report {
@@ -268,6 +292,7 @@ static void on_report(struct task *task)
     const enum voter_room logged = voter->space.logged;
     memcpy(report->space.was_full, voter->space.is_full, sizeof(report->space.was_full));
     report->space.saw_checkpoint = voter->checkpoints.under_way;
+    report->space.probed_ns = voter->space.probed_ns;
     voter->space = report->space;
     mem_free(report);
     voter->space.retained_bytes = voter->retention.bytes;
@@ -276,7 +301,9 @@ static void on_report(struct task *task)
     if ((logged == VOTER_ROOM_ENOUGH) != (voter->space.logged == VOTER_ROOM_ENOUGH)) {
         voter_event(voter, logged == VOTER_ROOM_ENOUGH ? "metadata_full" : "metadata_has_room", "", "");
     }
-    voter_checkpoint_measured(voter, logged == VOTER_ROOM_ENOUGH && voter->space.logged != VOTER_ROOM_ENOUGH);
+    if (logged == VOTER_ROOM_ENOUGH && voter->space.logged != VOTER_ROOM_ENOUGH) {
+        voter_checkpoint_full(voter);
+    }
     if (voter->life.dead || voter->closing.begun) {
         return;
     }

@@ -117,6 +117,7 @@ bool voter_space_fits_mirror(const struct voter *voter, unsigned index, bool may
 void voter_space_relieve(struct voter *voter); /* a full mirror leaves once another one has taken its place */
 uint64_t voter_space_retention_bytes(const struct voter *voter); /* that may be kept for readers now */
 uint64_t voter_space_spare_bytes(const struct voter *voter);     /* that a compaction may write now */
+bool voter_space_fits_checkpoint(const struct voter *voter);
 
 /* voter_retention.c */
 void voter_retention_open(struct voter *voter, const char *dir); /* raft was opened over the log in `dir` */
@@ -307,7 +308,7 @@ void voter_checkpoint_at(struct voter *voter, uint64_t index); /* one as soon as
 void voter_checkpoint_ask(struct voter *voter);                /* one soon, though the log is short */
 void voter_checkpoint_now(struct voter *voter); /* a mirror has none that it can use */
 void voter_checkpoint_log(struct voter *voter, uint64_t bytes); /* the log grew */
-void voter_checkpoint_measured(struct voter *voter, bool has_become_full); /* voter->space has new figures */
+void voter_checkpoint_full(struct voter *voter);                /* the voter has become full */
 /* The state in this mirror is damaged, and what its newest checkpoint shares with it: a new one that shares nothing. */
 void voter_checkpoint_doubt(struct voter *voter, struct voter_mirror *mirror);
 void voter_checkpoint_trust(struct voter_mirror *mirror); /* it was copied anew */

@@ -285,10 +285,11 @@ static enum errc memory_flush(struct kv *kv, struct error *e)
     return ERRC_OK;
 }
 
-static void memory_reclaim(struct kv *kv, uint64_t spare_bytes)
+static bool memory_reclaim(struct kv *kv, uint64_t spare_bytes)
 {
     (void)kv;
     (void)spare_bytes;
+    return false;
 }
 
 static const struct kv_vt memory_vt = {

@@ -274,6 +274,36 @@ def scattered_deletes_free_the_metadata(world):
         version.check(s3)
 
 
+def a_compaction_without_room_makes_nothing_worse(world):
+    """A cap never reports less than a part of the reserve, so this needs a real file system."""
+    server = Single(world, "s", 1)
+    world.mount(server.disks[0], 400)
+    s3 = server.up().s3()
+    ok(s3.make_bucket("plain"))
+    ok(s3.make_bucket("versions"))
+    ok(s3.request("PUT", "/versions", query="versioning",
+                  body=b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"))
+    keys = [f"key{number}" for number in range(1200)]
+    for key in keys:
+        ok(s3.put("plain", key, os.urandom(3500)))
+
+    def checkpoints():
+        return set(server.disks[0].glob("metadata/checkpoint-*"))
+
+    def await_checkpoint():
+        before = checkpoints()
+        until("a checkpoint has replaced the last one", lambda: checkpoints() and not checkpoints() & before, 180)
+    await_checkpoint()
+    reserve_bytes = 400 * MIB // 20
+    shell("fallocate", "--length", shutil.disk_usage(server.disks[0]).free - reserve_bytes * 58 // 100, server.disks[0] / "other")
+    until("the metadata is full", lambda: "metadata_full" in server.log())
+    s3 = server.s3()
+    for key in keys[::3]:
+        ok(s3.delete("plain", key))
+    await_checkpoint()
+    equal(server.s3().request("DELETE", "/versions/key").status, 204, "a delete marker")
+
+
 def a_server_stops_at_its_cap(world):
     server = Single(world, "s", 3, "--dir-limit", "128MiB").up()
     equal(server.ask("status")["capacity"]["size_bytes"], 3 * 128 * MIB, "the size")
@@ -438,9 +468,9 @@ if __name__ == "__main__":
     run_cases("file_systems", [
         subvolumes_of_btrfs_are_one_disk, datasets_of_zfs_are_one_disk, partitions_fail_together_but_have_their_own_space,
         separate_file_systems_are_separate_disks, a_server_survives_the_quota_of_its_subvolume, a_server_survives_a_hidden_quota,
-        the_metadata_survives_a_hidden_quota, scattered_deletes_free_the_metadata, a_server_stops_at_its_cap,
-        a_cap_below_what_is_stored_loses_nothing, caps_do_not_exceed_their_pool, a_wrong_cap_is_refused, a_cluster_stops_at_its_caps,
-        a_cluster_survives_its_quotas, a_cap_in_the_file_names_a_directory_as_it_was_given, a_cluster_survives_hidden_quotas,
-        a_voter_survives_the_quota_of_its_own_directory, unstable_inodes_are_named_and_fence_nothing,
+        the_metadata_survives_a_hidden_quota, scattered_deletes_free_the_metadata, a_compaction_without_room_makes_nothing_worse,
+        a_server_stops_at_its_cap, a_cap_below_what_is_stored_loses_nothing, caps_do_not_exceed_their_pool, a_wrong_cap_is_refused,
+        a_cluster_stops_at_its_caps, a_cluster_survives_its_quotas, a_cap_in_the_file_names_a_directory_as_it_was_given,
+        a_cluster_survives_hidden_quotas, a_voter_survives_the_quota_of_its_own_directory, unstable_inodes_are_named_and_fence_nothing,
         a_large_store_beyond_its_cap_takes_delete_markers, a_disk_that_returns_keeps_its_cap,
     ])

@@ -422,10 +422,10 @@ static void sim_sizes(struct kv *kv, struct kv_sizes *ret_sizes)
     *ret_sizes = (struct kv_sizes){ .disk_bytes = bytes };
 }
 
-static void sim_reclaim(struct kv *kv, uint64_t spare_bytes)
+static bool sim_reclaim(struct kv *kv, uint64_t spare_bytes)
 {
-    (void)kv;
-    (void)spare_bytes;
+    sim_of(kv)->factory->spare_bytes = spare_bytes;
+    return sim_of(kv)->factory->is_compacting;
 }
 
 static const struct kv_vt sim_vt = {

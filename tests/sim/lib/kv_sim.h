@@ -18,6 +18,8 @@ struct kv_sim_factory {
     unsigned flush_one_in;      /* writes between background flushes, on average; 0: never */
     const char *unreadable;     /* gets of a map whose path begins so answer IO; NULL: none do */
     unsigned full_flushes;      /* so many of the next flushes and checkpoints answer NO_SPACE */
+    bool is_compacting;         /* what reclaim() answers */
+    uint64_t spare_bytes;       /* what it was last given */
     bool damaged;               /* maps opened now have one block, chosen by the seed, that can't be read: CORRUPT */
 };
 

@@ -16,6 +16,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <limits.h>
 #include <rocksdb/c.h>
 #include <stdio.h>
@@ -722,7 +723,7 @@ static void deleted_large_values_leave_a_map_at_rest(void **state)
         assert_int_equal(f.kv->vt->write(f.kv, batch, NULL), ERRC_OK);
         f.kv->vt->batch_destroy(batch);
         assert_int_equal(f.kv->vt->flush(f.kv, NULL), ERRC_OK);
-        f.kv->vt->reclaim(f.kv, 0);
+        (void)f.kv->vt->reclaim(f.kv, 0);
         assert_true(deletes == 1 || disk_bytes(f.kv) > 200 * sizeof(value));
     }
     WAIT_UNTIL(disk_bytes(f.kv) <= sizeof(value));
@@ -758,8 +759,13 @@ static void a_few_live_values_do_not_keep_their_files(void **state)
     fixture_init_blobs(&f, 1024);
     blobs_put(f.kv, 0, 1);
     nine_of_ten_delete(f.kv);
-    f.kv->vt->reclaim(f.kv, UINT64_MAX);
+    WAIT_UNTIL(!f.kv->vt->reclaim(f.kv, UINT64_MAX));
     only_a_tenth_remains(f.kv);
+
+    char pattern[PATH_BYTES + 32];
+    glob_t found;
+    (void)snprintf(pattern, sizeof(pattern), "%s/OPTIONS-*.dbtmp", f.path);
+    assert_int_equal(glob(pattern, 0, NULL, &found), GLOB_NOMATCH);
     fixture_done(&f);
 }
 
@@ -767,20 +773,48 @@ static void live_values_move_only_when_their_copy_fits(void **state)
 {
     (void)state;
     struct fixture f = { .kv = NULL };
-    struct kv_sizes sizes = { .flushed_files = 1 };
     fixture_init_blobs(&f, 1024);
     blobs_put(f.kv, 0, 1);
     nine_of_ten_delete(f.kv);
-    f.kv->vt->reclaim(f.kv, BLOB_BYTES);
-    REPEAT_UNTIL(sizes.flushed_files == 0) {
-        f.kv->vt->sizes(f.kv, &sizes);
-    }
+    WAIT_UNTIL(!f.kv->vt->reclaim(f.kv, BLOB_BYTES));
     assert_true(disk_bytes(f.kv) > BLOB_KEYS * BLOB_BYTES);
 
     /* The deletions are gone now, and the garbage that they have left needs no room. */
-    assert_int_equal(f.kv->vt->flush(f.kv, NULL), ERRC_OK);
-    f.kv->vt->reclaim(f.kv, BLOB_KEYS * BLOB_BYTES / 5);
+    WAIT_UNTIL(!f.kv->vt->reclaim(f.kv, BLOB_KEYS * BLOB_BYTES / 5));
     only_a_tenth_remains(f.kv);
+    fixture_done(&f);
+}
+
+/* Tables of 16 KiB give a small map the levels of a large one. */
+static void deletions_reach_their_values_through_all_levels(void **state)
+{
+    (void)state;
+    enum { ROUNDS = 10, KEYS = 2000, VALUE_BYTES = 1024 };
+    static const uint8_t value[VALUE_BYTES];
+    const struct kv_options options = {
+        .cache_bytes = 1u << 20, .memtable_bytes = 8u << 20, .blob_min_bytes = VALUE_BYTES, .table_bytes = 16u << 10
+    };
+    struct fixture f = { .kv = NULL };
+    fixture_init(&f);
+    f.kv->vt->close(f.kv);
+    assert_int_equal(kv_factory_rocksdb()->open(kv_factory_rocksdb(), f.path, &options, &f.kv, NULL), ERRC_OK);
+    for (unsigned round = 0; round <= ROUNDS; round++) {
+        struct kv_batch *batch = f.kv->vt->batch_create(f.kv);
+        for (unsigned i = 0; i < ROUNDS * KEYS; i++) {
+            char key[32];
+            (void)snprintf(key, sizeof(key), "%08x%08x", i * 2654435761u, i);
+            if (i % ROUNDS == round) {
+                f.kv->vt->batch_put(batch, slice_str(key), slice_of(value, sizeof(value)));
+            } else if (round == ROUNDS && i % 4 == 0) {
+                f.kv->vt->batch_delete(batch, slice_str(key));
+            }
+        }
+        assert_int_equal(f.kv->vt->write(f.kv, batch, NULL), ERRC_OK);
+        f.kv->vt->batch_destroy(batch);
+        assert_int_equal(f.kv->vt->flush(f.kv, NULL), ERRC_OK);
+    }
+    const uint64_t wanted_bytes = (uint64_t)ROUNDS * KEYS * VALUE_BYTES / 100 * 90;
+    WAIT_UNTIL(!f.kv->vt->reclaim(f.kv, UINT64_MAX) && disk_bytes(f.kv) < wanted_bytes);
     fixture_done(&f);
 }
 
@@ -806,6 +840,7 @@ int main(void)
         cmocka_unit_test(deleted_large_values_leave_a_map_at_rest),
         cmocka_unit_test(a_few_live_values_do_not_keep_their_files),
         cmocka_unit_test(live_values_move_only_when_their_copy_fits),
+        cmocka_unit_test(deletions_reach_their_values_through_all_levels),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

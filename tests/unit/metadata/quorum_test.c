@@ -1281,41 +1281,11 @@ static void a_full_follower_keeps_up_but_does_not_work(void **state)
     world_done(&w);
 }
 
-static void settings_fill(struct world *w, size_t value_bytes)
-{
-    char name[32];
-    char *value = mem_zalloc(value_bytes + 1);
-    memset(value, 'v', value_bytes);
-    for (unsigned i = 0; i < 400; i++) {
-        (void)snprintf(name, sizeof(name), "large%u", i);
-        assert_int_equal(put(leader_of(w), name, value), ERRC_OK);
-    }
-    mem_free(value);
-}
-
-/* Whether this measurement leads to a checkpoint of a voter that has no other reason for one. */
-static bool measurement_checkpoints(struct member *m, uint64_t free_bytes)
+static bool checkpoints_within(struct member *m, unsigned seconds)
 {
     const uint64_t index = status_of(m)->checkpoint_index;
-    space_report(m, free_bytes);
-    env_sim_run_ms(m->world->sim, 80000);
+    env_sim_run_ms(m->world->sim, seconds * UINT64_C(1000));
     return status_of(m)->checkpoint_index > index;
-}
-
-/* The simulated state shrinks at once. Its measurement comes late, as after a compaction that outlasts the checkpoint. */
-static void a_state_that_has_shrunk_gets_one_checkpoint(void **state)
-{
-    (void)state;
-    struct world w;
-    world_open(&w, 53, 0);
-    struct member *leader = leader_of(&w);
-    settings_fill(&w, 4000);
-    space_report(leader, 500 << 20);
-    settings_fill(&w, 1);
-    env_sim_run_ms(w.sim, 80000);
-    assert_true(measurement_checkpoints(leader, 500 << 20));
-    assert_false(measurement_checkpoints(leader, 500 << 20));
-    world_done(&w);
 }
 
 static void a_voter_that_becomes_full_gets_one_checkpoint(void **state)
@@ -1324,11 +1294,55 @@ static void a_voter_that_becomes_full_gets_one_checkpoint(void **state)
     struct world w;
     world_open(&w, 54, 0);
     struct member *full = follower_of(&w);
-    assert_false(measurement_checkpoints(full, 500 << 20));
+    space_report(full, 500 << 20);
+    assert_false(checkpoints_within(full, 80));
     put_many(&w, 10, 11);
-    assert_true(measurement_checkpoints(full, 55 << 20));
+    space_report(full, 55 << 20);
+    assert_true(checkpoints_within(full, 80));
+    assert_in_range(w.kv.spare_bytes, 4 << 20, 5 << 20); /* half of the reserve is kept for deletes */
     put_many(&w, 11, 12);
-    assert_false(measurement_checkpoints(full, 55 << 20));
+    space_report(full, 55 << 20);
+    assert_false(checkpoints_within(full, 300));
+    world_done(&w);
+}
+
+static void a_checkpoint_follows_the_end_of_a_long_compaction(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w, 53, 0);
+    struct member *full = follower_of(&w);
+    w.kv.is_compacting = true;
+    space_report(full, 55 << 20);
+    assert_false(checkpoints_within(full, 170));
+    assert_true(checkpoints_within(full, 30)); /* it frees what has been replaced so far */
+    put_many(&w, 10, 11);
+    assert_false(checkpoints_within(full, 80));
+    space_report(full, 40 << 20); /* the compaction has taken even the kept bytes */
+    w.kv.is_compacting = false;
+    assert_true(checkpoints_within(full, 15));
+    world_done(&w);
+}
+
+static void a_refused_command_lets_full_followers_checkpoint(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w, 55, 0);
+    struct member *leader = leader_of(&w), *first = follower_of(&w), *second = &w.members[(leader->number + 2) % MEMBERS];
+    for (unsigned round = 0; round < 2; round++) {
+        space_report(first, 500 << 20);
+        space_report(first, 55 << 20);
+        assert_int_equal(checkpoints_within(first, 80), round == 0); /* nothing has been logged since the first */
+    }
+    space_report(second, 55 << 20);
+    space_report(leader, 500 << 20);
+    struct ask ask = { .done = false };
+    const struct meta_command create = { .type = META_CMD_BUCKET_CREATE, .bucket_create.bucket.name = slice_str("bucket") };
+    meta_command_encode(&ask.head, &create);
+    assert_int_equal(ask_run(leader, &ask, RPC_META_PROPOSE), ERRC_NO_SPACE);
+    ask_free(&ask);
+    assert_true(checkpoints_within(first, 5));
     world_done(&w);
 }
 
@@ -2387,7 +2401,8 @@ int main(void)
         cmocka_unit_test(a_leader_whose_disk_hangs_gives_the_lead_away),
         cmocka_unit_test(a_follower_whose_disk_hangs_does_not_count),
         cmocka_unit_test(a_full_follower_keeps_up_but_does_not_work),
-        cmocka_unit_test(a_state_that_has_shrunk_gets_one_checkpoint),
+        cmocka_unit_test(a_checkpoint_follows_the_end_of_a_long_compaction),
+        cmocka_unit_test(a_refused_command_lets_full_followers_checkpoint),
         cmocka_unit_test(a_voter_that_becomes_full_gets_one_checkpoint),
         cmocka_unit_test(a_lone_voter_shares_no_entry_that_it_lost),
         cmocka_unit_test(a_leader_that_cannot_read_gives_the_lead_away),
