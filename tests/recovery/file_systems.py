@@ -283,6 +283,7 @@ def a_compaction_without_room_makes_nothing_worse(world):
     ok(s3.make_bucket("versions"))
     ok(s3.request("PUT", "/versions", query="versioning",
                   body=b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"))
+    ok(s3.put("versions", "key", b"bytes"))
     keys = [f"key{number}" for number in range(1200)]
     for key in keys:
         ok(s3.put("plain", key, os.urandom(3500)))
