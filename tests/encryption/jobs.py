@@ -10,7 +10,7 @@ import hashlib
 import json
 import os
 
-from tests.encryption.jobs_world import CUSTOMER, HELD, begin, key_make, put, same, segment_bytes, shapes, smalls
+from tests.encryption.jobs_world import CUSTOMER, HELD, begin, key_make, put, same, segment_files, shapes, smalls
 from tests.encryption.sse_world import MIB, PLAIN, S3_MODE, UNIT, b64, default_put, document_put, files_with, kms_modes, ok, told
 from tests.harness.inventories import configure, csv_rows, delivered
 from tests.harness.server_world import equal, has, run_cases, true
@@ -106,9 +106,9 @@ def reencrypt_moves_no_bytes(world):
     customers = shapes(s3, "bucket/c/", CUSTOMER)
 
     def state():
-        return segment_bytes(dirs), s3.request("GET", "/bucket", "versions=").body, extents(up, "bucket", "s/parts")
+        return segment_files(dirs), s3.request("GET", "/bucket", "versions=").body, extents(up, "bucket", "s/parts")
     before = state()
-    true(before[0] > 20 * MIB, f"the segments have {before[0]} bytes")
+    true(sum(size for size, _ in before[0].values()) > 20 * MIB, f"the segments: {before[0]}")
     equal(ask(up, "batch", "reencrypt", "bucket/s/", "--dry-run")["done"], 0, "what is up to date")
     ask(up, "kms", "cluster-key", "rotate")
     put(s3, "bucket/s/tiny", wanted["bucket/s/tiny"], S3_MODE)

@@ -12,7 +12,7 @@ import time
 
 from tests.backup.backup import Site, fsck_clean, metric, packed, salvaged
 from tests.cluster.cluster_world import fill, pattern, with_cluster
-from tests.encryption.jobs_world import begin, key_make, put, same, segment_bytes, shapes, smalls
+from tests.encryption.jobs_world import begin, key_make, put, same, segment_files, shapes, smalls
 from tests.encryption.sse_world import MIB, PLAIN, S3_MODE, Mode, default_put, kms_modes, ok, told
 from tests.harness.inventories import configure, delivered
 from tests.harness.server_world import equal, run_cases, true
@@ -129,7 +129,7 @@ def speed(world):
         batch(up, "copy", "--from", f"s3://{source}", "--to", f"s3://{target}{fold + 1}/")
     ok(default_put(up.s3(), "bucket"), "default")  # the first connection has been idle for too long
     ask(up, "kms", "cluster-key", "rotate")
-    before = segment_bytes(dirs)
+    before = segment_files(dirs)
     rounds = {"batch tag, to compare": ("tag", "--tags", "a=1"), "the cluster key": ("reencrypt",),
               "a KMS key": ("reencrypt", "--key", arn)}
     for name, words in rounds.items():
@@ -138,7 +138,7 @@ def speed(world):
         equal(counts(job), ("done", count // 2000 * 2000 + 100, {}), name)
         print(f"  {name}: {job['done'] / (time.monotonic() - began):,.0f} objects a second, "
               f"{(cpu_seconds(up) - cpu) / job['done'] * 1e6:.0f} microseconds of CPU for each")
-    equal(segment_bytes(dirs), before, "bytes of segments")
+    equal(segment_files(dirs), before, "bytes of segments")
     equal(up.stop(), 0, "end")
 
 

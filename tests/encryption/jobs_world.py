@@ -1,6 +1,6 @@
 """Sealed objects of every shape, for the suites of jobs."""
 import hashlib
-import os
+from pathlib import Path
 
 from tests.cluster.cluster_world import pattern
 from tests.encryption.sse_world import MIB, PROXIED, UNIT, Upload, b64, customer_mode, ok, told
@@ -53,6 +53,7 @@ def same(s3, wanted, mode, old="", new=""):
         equal((got.body == body, got.headers.get("x-amz-meta-of"), told(got)), (True, "a secret", mode.told), f"{path} as {mode}")
 
 
-def segment_bytes(dirs):
-    return sum(os.stat(os.path.join(base, name)).st_blocks * 512 for folder in dirs
-               for base, _, names in os.walk(os.path.join(folder, "segments")) for name in names)
+def segment_files(dirs):
+    """The size and digest of each. Their allocated blocks would include the file system's own, which it adds at any time."""
+    paths = [path for folder in dirs for path in Path(folder, "segments").rglob("*") if path.is_file()]
+    return {path: (path.stat().st_size, hashlib.sha256(path.read_bytes()).hexdigest()) for path in paths}

@@ -289,7 +289,7 @@ def a_compaction_without_room_makes_nothing_worse(world):
         ok(s3.put("plain", key, os.urandom(3500)))
 
     def checkpoints():
-        return set(server.disks[0].glob("metadata/checkpoint-*"))
+        return set((server.disks[0] / "metadata").glob("checkpoint-*"))
 
     def await_checkpoint():
         before = checkpoints()
