@@ -74,7 +74,7 @@ static bool plan_is_safe(const struct asked *a)
 static bool loses_domain(const struct asked *a)
 {
     const struct loss_tolerance before = tolerance_of(&a->site, a->extent), after = tolerance_of(&a->site, &a->plan->after);
-    return a->site.counts_machines && (after.nodes < before.nodes || after.zones < before.zones);
+    return a->site.counts_machines && (after.nodes < before.nodes || after.zones < before.zones) && !rewrite_gains_zone(before, after);
 }
 
 /* The rule lets a drain lower a tolerance, because it must end. It goes to one if the layout still allows that, and otherwise to none. */

@@ -48,6 +48,11 @@ struct scheme rewrite_repair_class(const struct extent *before, const struct ext
     return (struct scheme){ before->class_k, before->class_m };
 }
 
+bool rewrite_gains_zone(struct loss_tolerance before, struct loss_tolerance after)
+{
+    return before.zones == 0 && after.zones > 0 && after.disks >= before.disks;
+}
+
 bool rewrite_is_safe(const struct rewrite_case *rewrite)
 {
     const struct extent *old = rewrite->before.extent, *new = rewrite->after.extent;
@@ -71,7 +76,8 @@ bool rewrite_is_safe(const struct rewrite_case *rewrite)
         return true;
     }
     const bool is_drain = leaving_count(&rewrite->after) < leaving_count(&rewrite->before);
-    return (is_drain && keeps_disks) || (rewrite->counts_machines && before.nodes == 0 && after.nodes > 0);
+    return (is_drain && keeps_disks) || (rewrite->counts_machines && before.nodes == 0 && after.nodes > 0) ||
+           rewrite_gains_zone(before, after);
 }
 
 bool rewrite_shrinks(const struct extent *before, uint64_t stored_bytes, struct scheme scheme)

@@ -31,9 +31,11 @@ struct rewrite_case {
  *   - the complete scheme of the class, unless a repair only moves shards;
  *   - a move to a tier, which is verified there. Data that returns from one needs all the parity of its class;
  *   - a drain may give up machines and zones, because it must end;
- *   - a repair may give up a disk in order to survive a machine.
+ *   - a repair may give up a disk in order to survive a machine, or a further machine in order to survive a zone.
  */
 bool rewrite_is_safe(const struct rewrite_case *rewrite);
+/* The shards begin to survive the loss of a zone, and survive as many disks as before. */
+bool rewrite_gains_zone(struct loss_tolerance before, struct loss_tolerance after);
 /* Such a repair is safe wherever the disks are. */
 bool rewrite_only_adds_shards(const struct extent *before, const struct extent *after);
 /* It has all shards of the class's scheme, or is small and has as many whole copies as that asks for. */

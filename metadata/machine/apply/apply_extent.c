@@ -188,9 +188,9 @@ static void index_add(struct apply *a, const struct extent *extent)
 
 static bool same_indexes(const struct extent *a, const struct extent *b)
 {
-    return a->group == b->group && a->missing == b->missing && a->code.matrix == b->code.matrix &&
-           a->code.k == b->code.k && a->code.m == b->code.m && a->code.cell_bytes == b->code.cell_bytes &&
-           a->stored_bytes == b->stored_bytes && a->class_k == b->class_k && a->class_m == b->class_m;
+    return a->group == b->group && a->missing == b->missing && a->code.matrix == b->code.matrix && a->code.k == b->code.k &&
+           a->code.m == b->code.m && a->code.cell_bytes == b->code.cell_bytes && a->stored_bytes == b->stored_bytes &&
+           a->class_k == b->class_k && a->class_m == b->class_m && a->is_stopgap == b->is_stopgap;
 }
 
 static void change_flush(struct apply *a, const struct extent_change *change)

@@ -20,13 +20,18 @@
 static struct fixture f;
 static uint64_t bucket;
 
-static void disk_put(unsigned index, enum meta_disk_state state)
+static void disk_put_in(const char *zone, unsigned index, enum meta_disk_state state)
 {
     const struct meta_disk disk = { .id = { { (uint8_t)(index + 1) } },
                                     .node = { { (uint8_t)(index / DISKS_PER_NODE + 1) } },
                                     .state = (uint8_t)state,
-                                    .zone = slice_str(index / DISKS_PER_NODE < 2 ? "east" : "west") };
+                                    .zone = slice_str(zone) };
     assert_int_equal(fixture_apply(&f, &(struct meta_command){ .type = META_CMD_DISK_PUT, .disk_put = { disk } }).outcome, META_OK);
+}
+
+static void disk_put(unsigned index, enum meta_disk_state state)
+{
+    disk_put_in(index / DISKS_PER_NODE < 2 ? "east" : "west", index, state);
 }
 
 static void scheme_set(uint8_t k, uint8_t m)
@@ -170,6 +175,20 @@ static void the_class_counts_as_it_is_at_the_commit(void **state)
     fixture_close(&f);
 }
 
+static void a_repair_gives_up_a_second_machine_only_for_a_zone(void **state)
+{
+    (void)state;
+    store_open(LEVEL_REWRITES);
+    for (unsigned i = 2 * DISKS_PER_NODE; i < 3 * DISKS_PER_NODE; i++) {
+        disk_put_in("east", i, META_DISK_IN); /* only the last machine is in the west */
+    }
+    put(extent_on(1, "036"));
+    assert_int_equal(repair(extent_on(1, "016")), META_WEAKER);
+    assert_int_equal(repair(extent_on(1, "09a")), META_OK);
+    assert_int_equal(repair(extent_on(1, "036")), META_WEAKER);
+    fixture_close(&f);
+}
+
 static void only_a_drain_moves_shards_onto_fewer_machines(void **state)
 {
     (void)state;
@@ -291,6 +310,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_command_takes_parity_away),
         cmocka_unit_test(the_class_counts_as_it_is_at_the_commit),
+        cmocka_unit_test(a_repair_gives_up_a_second_machine_only_for_a_zone),
         cmocka_unit_test(only_a_drain_moves_shards_onto_fewer_machines),
         cmocka_unit_test(shards_on_removed_disks_protect_nothing),
         cmocka_unit_test(the_operator_may_count_only_disks),
