@@ -5,7 +5,9 @@
 """
 import os
 import shutil
+from collections import Counter
 
+from tests.cluster.cluster_world import check, fill, with_cluster
 from tests.cluster.status_world import BODY, advice, cluster_of, run
 from tests.harness.server_world import NeedsPrivilege, equal, has, true
 from tests.harness.waiting import until
@@ -152,7 +154,27 @@ def narrow_stripes_are_not_degraded(world):
         cluster.shows("widened stripes", lambda status: status["state"] == "ok" and status["narrow_stripes"] == 0)
 
 
+def stored_objects_come_to_survive_a_zone(_world):
+    """The third zone has only node3. While that has one disk, a write uses six machines, and survives two of them but no zone."""
+    def most_in_a_zone(cluster):
+        zones = {process["name"]: process["zone"] for process in cluster.state()["processes"]}
+        homes = cluster.homes()
+        return max(max(Counter(zones[homes[shard["disk"]]] for shard in extent["shards"]).values()) for extent in cluster.extents("key"))
+
+    def case(cluster):
+        disk = next(disk for disk, home in cluster.homes().items() if home == "node3")
+        cluster.ask("node", "drain", "node6")
+        cluster.ask("disk", "drain", disk)
+        cluster.await_map()
+        fill(cluster, "key")
+        equal(most_in_a_zone(cluster), 3, "the most shards in one zone")
+        cluster.ask("disk", "in", disk)
+        until("no zone has more than two shards of an extent", lambda: most_in_a_zone(cluster) <= 2, pause_seconds=1)
+        check(cluster, "key")
+    with_cluster(case, nodes=7)
+
+
 if __name__ == "__main__":
     run("tolerance", a_single_server_counts_its_disks, small_servers_say_why_no_disk_may_fail, three_machines_tolerate_one,
         key_shares_count, two_nodes_are_exempt_in_two_ways, the_rule_decides_about_writes_to_the_last_machine,
-        narrow_stripes_are_not_degraded)
+        narrow_stripes_are_not_degraded, stored_objects_come_to_survive_a_zone)
