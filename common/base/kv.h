@@ -68,8 +68,9 @@ struct kv_vt {
     void (*sizes)(struct kv *kv, struct kv_sizes *ret_sizes);
     /* Everything written so far survives a crash once this has returned OK. */
     enum errc (*flush)(struct kv *kv, struct error *e);
-    /* After a flush: starts to give back the space of deleted values, in the background. It copies the live values around them only if
-     * the copy fits into spare_bytes. Returns whether compactions are at work; another call then continues where they have ended. */
+    /* After a flush: starts to give back the space of deleted values, in the background. It copies all the live values only if they
+     * fit into spare_bytes; the routine collection of much garbage is not limited by that. Returns whether compactions are at work;
+     * another call then continues where they have ended. It must not run beside a flush or a checkpoint of the same map. */
     bool (*reclaim)(struct kv *kv, uint64_t spare_bytes);
 };
 

@@ -291,7 +291,7 @@ static void rocks_iterator_destroy(struct kv_iterator *it)
     mem_free(it);
 }
 
-/* RocksDB 7.8 cannot write our log level into its file of options. It leaves the unfinished file behind at each change. */
+/* RocksDB 7.8 fails to write our options into their file, and leaves the unfinished file behind at each change. */
 static void unfinished_options_remove(const char *path)
 {
     DIR *dir = opendir(path);
