@@ -164,11 +164,12 @@ static void timer_begin(struct voter *voter, uint64_t delay_ms)
 static bool is_worth_checkpoint(const struct voter *voter)
 {
     const struct voter_checkpoints *checkpoints = &voter->checkpoints;
+    const bool has_begun = checkpoints->flushed || checkpoints->is_interrupted;
     if (voter_own_room(voter) == VOTER_ROOM_EXHAUSTED) {
-        return checkpoints->flushed && voter_space_fits_checkpoint(voter); /* only the second step frees what a compaction has replaced */
+        return has_begun && voter_space_fits_checkpoint(voter); /* only the second step frees what a compaction has replaced */
     }
     return checkpoints->log_bytes >= voter->checkpoint_log_bytes / OLD_LOG_SHARE || checkpoints->full_log_bytes >= FULL_LOG_BYTES ||
-           checkpoints->is_flush_due || checkpoints->flushed;
+           checkpoints->is_flush_due || has_begun;
 }
 
 /*
@@ -233,6 +234,23 @@ void voter_checkpoint_ask(struct voter *voter)
     }
 }
 
+/* An exhausted voter has no room for a flush. It only waits for the compactions that its last checkpoint interrupted. */
+static void reclaim_begin(struct voter *voter)
+{
+    struct voter_checkpoints *checkpoints = &voter->checkpoints;
+    checkpoints->is_space_needed &= checkpoints->is_interrupted;
+    checkpoints->is_interrupted = false;
+    if (voter_own_room(voter) == VOTER_ROOM_EXHAUSTED) {
+        checkpoints->reclaim_steps = 1;
+    } else {
+        checkpoints->is_space_needed |= checkpoints->is_flush_due || checkpoints->full_log_bytes > 0;
+        checkpoints->full_log_bytes = 0;
+        checkpoints->is_flush_due = false;
+        checkpoints->reclaim_steps = 0;
+    }
+    flush_step(voter);
+}
+
 static void on_timer(struct task *task)
 {
     struct timer *timer = container_of(task, struct timer, task);
@@ -245,15 +263,11 @@ static void on_timer(struct task *task)
         flush_step(voter);
     } else if (voter->checkpoints.flushed) {
         voter->checkpoints.flushed = false;
-        voter->checkpoints.is_flush_due |= is_reclaiming;
+        voter->checkpoints.is_interrupted |= is_reclaiming;
         voter_checkpoint_ask(voter);
         voter_advance(voter);
     } else if (!busy) { /* else old_log_look() begins anew */
-        voter->checkpoints.is_space_needed = voter->checkpoints.is_flush_due || voter->checkpoints.full_log_bytes > 0;
-        voter->checkpoints.full_log_bytes = 0;
-        voter->checkpoints.is_flush_due = false;
-        voter->checkpoints.reclaim_steps = 0;
-        flush_step(voter);
+        reclaim_begin(voter);
     }
 }
 
@@ -261,7 +275,7 @@ static void on_timer(struct task *task)
 static void reclaim_interrupt(struct voter *voter)
 {
     if (voter->checkpoints.is_reclaiming && voter_own_room(voter) != VOTER_ROOM_ENOUGH) {
-        voter->checkpoints.is_flush_due = true;
+        voter->checkpoints.is_interrupted = true;
     }
     voter->checkpoints.is_reclaiming = false;
 }

@@ -1324,6 +1324,24 @@ static void a_checkpoint_follows_the_end_of_a_long_compaction(void **state)
     world_done(&w);
 }
 
+static void an_exhausted_voter_frees_what_its_last_checkpoint_holds(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w, 56, 0);
+    struct member *full = follower_of(&w);
+    w.kv.is_compacting = true;
+    space_report(full, 55 << 20);
+    assert_true(checkpoints_within(full, 200)); /* it links files that the compaction is about to replace */
+    space_report(full, 40 << 20);
+    put_many(&w, 10, 11);
+    w.kv.is_compacting = false;
+    assert_true(checkpoints_within(full, 80));
+    put_many(&w, 11, 12);
+    assert_false(checkpoints_within(full, 300));
+    world_done(&w);
+}
+
 static void a_refused_command_lets_full_followers_checkpoint(void **state)
 {
     (void)state;
@@ -2402,6 +2420,7 @@ int main(void)
         cmocka_unit_test(a_follower_whose_disk_hangs_does_not_count),
         cmocka_unit_test(a_full_follower_keeps_up_but_does_not_work),
         cmocka_unit_test(a_checkpoint_follows_the_end_of_a_long_compaction),
+        cmocka_unit_test(an_exhausted_voter_frees_what_its_last_checkpoint_holds),
         cmocka_unit_test(a_refused_command_lets_full_followers_checkpoint),
         cmocka_unit_test(a_voter_that_becomes_full_gets_one_checkpoint),
         cmocka_unit_test(a_lone_voter_shares_no_entry_that_it_lost),
