@@ -3,6 +3,7 @@
 
     tests/cluster/tolerance.py [CASE...]
 """
+import json
 import os
 import shutil
 from collections import Counter
@@ -65,6 +66,22 @@ def three_machines_tolerate_one(world):
         cluster.kill("node3")
         cluster.shows("a lost machine", lambda status: figures(status, "machines") == (0, 0))
         cluster.await_metric('cairn_failures_tolerated{of="data",domain="machine"} 0')
+
+
+def copies_on_two_of_three_machines_are_not_degraded(world):
+    """Nothing moves them, because they survive a machine as their class promises."""
+    with cluster_of(world) as cluster:
+        cluster.begin("4+2")
+        cluster.kill("node3")
+        cluster.shows("the offline disks", lambda status: len(status["disks_away"]) == 2)
+        cluster.await_put("key")  # after this, the gateway plans no shard for those disks
+        for number in range(10):
+            equal(cluster.s3().put("bucket", f"small{number}", BODY[:20000]).status, 200, "a small PUT")
+        cluster.revive("node3")
+        cluster.run("status", "--wait", "120s")
+        counts = json.loads(cluster.run("durability", "--json"))
+        equal((counts["state"], counts["crowded_stripes"]), ("ok", 0), "the state of a healthy cluster")
+        true(counts["degraded_placement_stripes"] > 0, f"two copies are on one machine: {counts}")
 
 
 def key_shares_count(world):
@@ -177,4 +194,4 @@ def stored_objects_come_to_survive_a_zone(_world):
 if __name__ == "__main__":
     run("tolerance", a_single_server_counts_its_disks, small_servers_say_why_no_disk_may_fail, three_machines_tolerate_one,
         key_shares_count, two_nodes_are_exempt_in_two_ways, the_rule_decides_about_writes_to_the_last_machine,
-        narrow_stripes_are_not_degraded, stored_objects_come_to_survive_a_zone)
+        narrow_stripes_are_not_degraded, stored_objects_come_to_survive_a_zone, copies_on_two_of_three_machines_are_not_degraded)

@@ -125,7 +125,7 @@ static json_t *durability_json(const struct durability_counts *d)
     json_t *json = json_object();
     json_t *classes = json_array();
     const struct strength *all = &d->all.strength;
-    bool whole = all->stripes == all->stripes_full && d->all.stripes_degraded_placement == 0;
+    bool whole = all->stripes == all->stripes_full && d->all.stripes_crowded == 0;
     (void)json_object_set_new(json, "state", json_string(all->stripes_unreadable > 0 ? "unreadable data"
                                                          : whole                     ? "ok"
                                                                                      : "degraded"));
