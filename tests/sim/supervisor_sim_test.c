@@ -14,10 +14,18 @@
 #define QUIET_TICKS  40
 #define SEED_COUNT   200
 
+/* An invited voter can join after its machine was removed. It then looks like an operator's standby, which stays for the repair wait. */
+static bool is_late_standby(const struct sim_machine *machine, const struct view_machine *listed)
+{
+    const struct view_process *voter = view_machine_process(listed, ROLE_METADATA);
+    const bool wait_outlasts_run = machine->options.repair_wait_s * NS_PER_SECOND > REPAIR_TICKS * SIM_TICK_NS;
+    return listed->process_count == 1 && voter != NULL && !voter->votes && wait_outlasts_run;
+}
+
 static const char *machine_lack(const struct supervised_world *world, const struct sim_machine *machine, const struct view_machine *listed)
 {
     if (!machine->is_present) {
-        return listed != NULL ? "a machine that has left is still listed" : NULL;
+        return listed != NULL && !is_late_standby(machine, listed) ? "a machine that has left is still listed" : NULL;
     }
     if (listed == NULL || !view_machine_runs(listed, ROLE_STORAGE_NODE) || !view_machine_runs(listed, ROLE_GATEWAY) ||
         !machine->supervisor.state.has_served) {
