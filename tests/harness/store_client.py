@@ -26,11 +26,11 @@ def http(url, method="GET", context=None, timeout=120):
         return error.code, error.read().decode()
 
 
-def read_metric(admin, name):
+def read_metric(admin, name, path="/metrics"):
     """The sum over its labels."""
-    status, text = http(f"http://{admin}/metrics", timeout=60)
+    status, text = http(f"http://{admin}{path}", timeout=60)
     if status != 200:
-        raise OSError(f"{admin} answers /metrics with {status}: {text[:200]}")
+        raise OSError(f"{admin} answers {path} with {status}: {text[:200]}")
     values = re.findall(rf"^{name}(?:{{.*}})? (\d+)", text, re.M)
     if not values:
         raise KeyError(name)

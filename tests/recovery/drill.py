@@ -14,6 +14,7 @@ import time
 from tests.compression.compressible import CompressibleModel
 from tests.harness.counter import Counter, NeedsPrivilege, equal, true
 from tests.harness.preload import shifted_clock
+from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.machine_cluster import MachineCluster
 from tests.recovery.model import LARGE_SIZES, Model, configure, delete_prefix
@@ -28,7 +29,7 @@ REPLICATION = ("<ReplicationConfiguration><Role>arn:aws:iam::000000000000:role/v
                "<Destination><Bucket>arn:aws:s3:::locked</Bucket></Destination></Rule></ReplicationConfiguration>")
 ACTIONS = ["replace_disk", "replace_voter", "replace_voter_unseen", "fill_disks", "move_addresses", "shift_clock", "rotate_keys",
            "add_node", "rotate_master_key", "rotate_ca", "clone", "back_up", "restore", "restore_from_voter_files", "fail_over",
-           "tier_out", "tier_back", "restore_from_disks", "switch_sites", "rejoin"]
+           "tier_out", "tier_back", "restore_from_disks", "switch_sites", "rejoin", "thin_packs"]
 WITHOUT_CLIENTS = ["restore", "restore_from_voter_files", "fail_over", "restore_from_disks", "switch_sites", "rejoin", "rewrite",
                    "disaster"]
 VOTER_FILES = ["identity", "node.key", "node.pem", "ca.pem", "ca.key", "credentials"]
@@ -36,6 +37,7 @@ VOTER_FILES = ["identity", "node.key", "node.pem", "ca.pem", "ca.key", "credenti
 
 class Drill:
     actions, model_class, script = ACTIONS, Model, "drill.py"
+    voter_metrics = "/metrics"
 
     def __init__(self, world, seed):
         self.world, self.random, self.sites = world, random.Random(seed), 0
@@ -152,9 +154,37 @@ class Drill:
     def tier_back(self):
         self.cluster.change_class(self.random.choice(["plain", "locked"]), "STANDARD")
 
+    def unpacked_counts(self):
+        counts = {voter.name: read_metric(voter.admin, "cairn_objects_unpacked_total", self.voter_metrics)
+                  for voter in self.cluster.voters}
+        return {name: count for name, count in counts.items() if count > 0}
+
     def back_up(self):
+        self.unpacked_at_backup = self.unpacked_counts()
         self.cluster.back_up()
         self.model.backed_up()
+
+    def back_up_unpacked(self):
+        """A restore loses older small objects that have moved back into the metadata since the backup."""
+        while self.unpacked_counts() != self.unpacked_at_backup:
+            self.back_up()
+
+    def thin_packs(self):
+        """After a backup, too few small objects survive to be packed again, and their extents are freed."""
+        s3 = self.cluster.s3()
+        versions = [self.model.put(s3, "plain", self.model.name("packed"), [8000]) for _ in range(PACKED_OBJECTS)]
+        survivor = versions[len(versions) // 2]
+
+        def explain():
+            return self.cluster.ask("explain", "plain", survivor.key)
+        until("the objects are packed", lambda: explain()["extents"], pause_seconds=1)
+        self.back_up()
+        for version in versions:
+            if version is not survivor:
+                equal(version.request(s3, "DELETE").status, 204, f"the delete of {version}")
+                version.is_deleted = True
+        until("the survivor is unpacked", lambda: not explain()["extents"], pause_seconds=1)
+        until("its extent is freed", lambda: self.cluster.ask("status")["gc_items"] == 0)
 
     def resume_after_salvage(self):
         self.cluster.run("metadata", "salvage", "--discard")
@@ -169,9 +199,11 @@ class Drill:
         self.back_up()
 
     def restore(self):
+        self.back_up_unpacked()
         self.finish_restore(self.cluster.restore()[1])
 
     def restore_from_voter_files(self):
+        self.back_up_unpacked()
         self.cluster.lose_voters()
         shutil.copytree(self.cluster.home / "saved", self.cluster.first_voter.data)
         self.cluster.rebuild(self.cluster.first_voter)
@@ -276,7 +308,7 @@ class MachineDrill(Drill):
 
     actions = [*(action for action in ACTIONS if action not in ("replace_voter_unseen", "restore_from_voter_files")),
                "replace_machine", "remove_machine"]
-    script = "drill.py --machines"
+    script, voter_metrics = "drill.py --machines", "/metrics/voter"
 
     def new_site(self):
         self.sites += 1

@@ -284,7 +284,10 @@ class Model:
             elif not version.is_restorable and version.read(s3).status == 404:
                 self.versions.remove(version)
             else:
-                true(version.read(s3).status == 200, f"{version} reads as {version.read(s3)!r}; the salvage reported {report}")
+                if (response := version.read(s3)).status != 200:
+                    options = ["--version-id", version.id] if version.id else []
+                    print(self.store.run("explain", version.bucket, version.key, *options, status=None).stdout)
+                    raise AssertionError(f"{version} reads as {response!r}; the salvage reported {report}")
                 true(version.tag(s3) in version.tags, f"{version} has a tag that it never had")
                 version.tags.append(version.tag(s3))
         delete_prefix(s3, "plain", "expiring/")
