@@ -41,6 +41,7 @@ class Drill:
 
     def __init__(self, world, seed):
         self.world, self.random, self.sites = world, random.Random(seed), 0
+        self.unpacked_counts, self.has_unpacked = {}, False
         try:
             world.mount(world.folder / "trial", 1)
             self.voter_megabytes = VOTER_MEGABYTES
@@ -154,19 +155,23 @@ class Drill:
     def tier_back(self):
         self.cluster.change_class(self.random.choice(["plain", "locked"]), "STANDARD")
 
-    def unpacked_counts(self):
-        counts = {voter.name: read_metric(voter.admin, "cairn_objects_unpacked_total", self.voter_metrics)
-                  for voter in self.cluster.voters}
-        return {name: count for name, count in counts.items() if count > 0}
+    def note_unpacking(self):
+        """Returns whether objects were unpacked since the last backup. It runs after each action, because a restart resets the counters."""
+        counts = {voter.name: count for voter in self.cluster.voters
+                  if (count := read_metric(voter.admin, "cairn_objects_unpacked_total", self.voter_metrics))}
+        self.has_unpacked |= counts != self.unpacked_counts
+        self.unpacked_counts = counts
+        return self.has_unpacked
 
     def back_up(self):
-        self.unpacked_at_backup = self.unpacked_counts()
+        self.note_unpacking()
+        self.has_unpacked = False
         self.cluster.back_up()
         self.model.backed_up()
 
     def back_up_unpacked(self):
         """A restore loses older small objects that have moved back into the metadata since the backup."""
-        while self.unpacked_counts() != self.unpacked_at_backup:
+        while self.note_unpacking():
             self.back_up()
 
     def thin_packs(self):
@@ -300,6 +305,7 @@ class Drill:
         self.cluster.settle()
         self.model.check()
         self.model.check_replication(self.world.vault)
+        self.note_unpacking()
         true(all(member.is_running() for member in self.cluster.members()), "every process is still running")
 
 
