@@ -15,17 +15,18 @@
 #define SEED_COUNT   200
 
 /* An invited voter can join after its machine was removed. It then looks like an operator's standby, which stays for the repair wait. */
-static bool is_late_standby(const struct sim_machine *machine, const struct view_machine *listed)
+static bool is_late_standby(struct supervised_world *world, const struct sim_machine *machine, const struct view_machine *listed)
 {
     const struct view_process *voter = view_machine_process(listed, ROLE_METADATA);
     const bool wait_outlasts_run = machine->options.repair_wait_s * NS_PER_SECOND > REPAIR_TICKS * SIM_TICK_NS;
-    return listed->process_count == 1 && voter != NULL && !voter->votes && wait_outlasts_run;
+    return listed->process_count == 1 && voter != NULL && !voter->votes && wait_outlasts_run &&
+           sim_node_find(&world->committed, voter->id)->has_joined_late;
 }
 
-static const char *machine_lack(const struct supervised_world *world, const struct sim_machine *machine, const struct view_machine *listed)
+static const char *machine_lack(struct supervised_world *world, const struct sim_machine *machine, const struct view_machine *listed)
 {
     if (!machine->is_present) {
-        return listed != NULL && !is_late_standby(machine, listed) ? "a machine that has left is still listed" : NULL;
+        return listed != NULL && !is_late_standby(world, machine, listed) ? "a machine that has left is still listed" : NULL;
     }
     if (listed == NULL || !view_machine_runs(listed, ROLE_STORAGE_NODE) || !view_machine_runs(listed, ROLE_GATEWAY) ||
         !machine->supervisor.state.has_served) {

@@ -188,7 +188,10 @@ static struct sim_machine *heartbeat(struct supervised_world *world, struct sim_
     if (node == NULL) {
         struct sim_map next;
         sim_map_copy(&next, map_of(leader));
-        node_add(&next, process->id, roles[role], machine->index)->shard_count = SHARD_COUNT;
+        const struct sim_node *storage = sim_node_find(&next, machine->supervisor.facts.storage_id);
+        struct sim_node *added = node_add(&next, process->id, roles[role], machine->index);
+        added->shard_count = SHARD_COUNT;
+        added->has_joined_late = storage != NULL && storage->is_removed;
         (void)commit(world, leader, &next);
         return NULL;
     }

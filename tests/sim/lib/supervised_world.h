@@ -22,6 +22,7 @@ struct sim_node {
     enum cluster_role role;
     unsigned machine;
     bool is_removed, votes;
+    bool has_joined_late; /* after its machine's storage node was removed */
     enum machine_intent intent;
     unsigned shard_count;
     uint16_t disks[SIM_DIRS_MAX]; /* the numbers of their ids; 0: none */
