@@ -234,7 +234,7 @@ void voter_checkpoint_ask(struct voter *voter)
     }
 }
 
-/* An exhausted voter has no room for a flush. It only waits for the compactions that its last checkpoint interrupted. */
+/* An exhausted voter has no room for a flush. It only continues the compactions that its last checkpoint interrupted. */
 static void reclaim_begin(struct voter *voter)
 {
     struct voter_checkpoints *checkpoints = &voter->checkpoints;
