@@ -175,20 +175,20 @@ class Drill:
             self.back_up()
 
     def thin_packs(self):
-        """After a backup, too few small objects survive to be packed again, and their extents are freed."""
+        """After a backup, packs are emptied and freed. The survivor stays in the metadata, unless other objects fill a pack with it."""
         s3 = self.cluster.s3()
         versions = [self.model.put(s3, "plain", self.model.name("packed"), [8000]) for _ in range(PACKED_OBJECTS)]
         survivor = versions[len(versions) // 2]
 
-        def explain():
-            return self.cluster.ask("explain", "plain", survivor.key)
-        until("the objects are packed", lambda: explain()["extents"], pause_seconds=1)
+        def extent_ids():
+            return [extent["id"] for extent in self.cluster.ask("explain", "plain", survivor.key)["extents"]]
+        first_ids = until("the objects are packed", extent_ids, pause_seconds=1)
         self.back_up()
         for version in versions:
             if version is not survivor:
                 equal(version.request(s3, "DELETE").status, 204, f"the delete of {version}")
                 version.is_deleted = True
-        until("the survivor is unpacked", lambda: not explain()["extents"], pause_seconds=1)
+        until("the survivor has left its extent", lambda: extent_ids() != first_ids, pause_seconds=1)
         until("its extent is freed", lambda: self.cluster.ask("status")["gc_items"] == 0)
 
     def resume_after_salvage(self):
