@@ -23,6 +23,7 @@ LIBRARY = os.path.join(ROOT, "build", "release", "tests", "libbudget_counters.so
 COLUMNS = [*Memory.WHAT, *Calls.WHAT, *Instructions.WHAT]
 # Bytes; requests; how many objects GETs read in turn: how long a lookup takes is partly luck.
 SIZES = {"4KiB": (4096, 30, 20), "1MiB": (1 << 20, 10, 10), "64MiB": (64 << 20, 4, 1)}
+VALGRIND_START_SECONDS = 600  # It translates code for about 15 s of processor time, which it shares with the suites beside it.
 BUCKET = "budgets"
 READ = "budgetr"  # has too few small objects to be packed, which comes by the clock and makes a GET another thing
 
@@ -102,7 +103,10 @@ class Suite:
             self.counter.case(", ".join(meter.WHAT), missing, meter.needs)
             return
         server_class = TlsServer if is_https else Server
-        with server_class(wrap=meter.server.get("wrap", ()), env=clock.environment | meter.server.get("env", {})) as server:
+        server = server_class(wrap=meter.server.get("wrap", ()), env=clock.environment | meter.server.get("env", {}))
+        if server.wrap:
+            server.start_seconds = VALGRIND_START_SECONDS
+        with server:
             requests = Requests(server)
             clock.stop()
             for verb, size in rows:
