@@ -162,7 +162,7 @@ static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page
         }
         if (item->kind == 2) {
             worker->expand_seqs[worker->expand_count++] = item->seq;
-        } else if (item->extent.was_moved_from && move_horizon <= item->index) {
+        } else if (item->kind == META_GC_KEPT || (item->extent.was_moved_from && move_horizon <= item->index)) {
             worker->stay_count++; /* a restore would look for a live version there */
         } else {
             free_round_add(&job->round, &item->extent, UINT32_MAX, &job->items[job->count]);

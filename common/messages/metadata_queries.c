@@ -235,7 +235,7 @@ static FIELDS(meta_exist_reply, BYTES(meta_exist_reply, bitmap, BYTES_ANY));
 static FIELDS(meta_gc_item,
     UINT(meta_gc_item, seq),
     UINT(meta_gc_item, index),
-    U8(meta_gc_item, kind, 1, 2),
+    U8(meta_gc_item, kind, 1, META_GC_KEPT),
     WHEN(meta_gc_item, kind, 1, 1),
     PART(meta_gc_item, extent, extent),
     WHEN(meta_gc_item, kind, 2, 2),

@@ -61,6 +61,8 @@ struct extent_change {
     struct extent_id id;
     struct extent before, after;
     bool existed, exists;
+    uint64_t unpacked_bucket; /* These two go into its gc_record, if the command empties it. */
+    struct slice unpacked;
     uint32_t next; /* in its hash chain: index + 1 */
 };
 

@@ -76,7 +76,7 @@ MUST_CHECK enum errc read_retired_shards(struct reader *r, const struct extent *
 MUST_CHECK enum errc read_retired_query(struct reader *r);
 MUST_CHECK enum errc read_extent_query(struct reader *r);
 MUST_CHECK enum errc read_exist_query(struct reader *r);
-MUST_CHECK enum errc read_gc_query(struct reader *r);
+MUST_CHECK enum errc read_gc_query(struct reader *r); /* read_gc.c */
 MUST_CHECK enum errc read_repair_query(struct reader *r);
 MUST_CHECK enum errc read_group_extents_query(struct reader *r);
 MUST_CHECK enum errc read_extent_rows_query(struct reader *r);
@@ -95,6 +95,8 @@ MUST_CHECK enum errc read_status_query(struct reader *r);
 MUST_CHECK enum errc read_tallies_query(struct reader *r);
 /* Whether INDEX_FILL has passed the whole table. Ask before reading an index of it. */
 MUST_CHECK enum errc read_index_is_filled(struct reader *r, enum key_table source, bool *ret_filled);
+/* The log index of the oldest backup at any destination, or UINT64_MAX if there is none. */
+MUST_CHECK enum errc read_backups_oldest(struct reader *r, uint64_t *ret_index);
 MUST_CHECK enum errc read_tiers_query(struct reader *r);
 MUST_CHECK enum errc read_tier_usage_query(struct reader *r);
 MUST_CHECK enum errc read_bundles_query(struct reader *r);

@@ -70,52 +70,6 @@ enum errc read_exist_query(struct reader *r)
     return ERRC_OK;
 }
 
-static enum errc gc_take(struct reader *r, struct kv_iterator *it, struct meta_gc_item *ret_item)
-{
-    struct gc_record record;
-    struct slice key = r->kv->vt->iterator_key(it);
-    enum errc rc = record_gc_decode(r->kv->vt->iterator_value(it), &record);
-    if (rc != ERRC_OK || key.len != 9) {
-        return record_error(r->e, rc != ERRC_OK ? rc : ERRC_CORRUPT, "a gc item");
-    }
-    *ret_item = (struct meta_gc_item){
-        .seq = load_be64(key.data + 1),
-        .index = record.index,
-        .kind = record.kind == GC_EXTENT ? 1 : 2,
-        .extent = record.extent,
-    };
-    memcpy(ret_item->part_id, record.id, sizeof(ret_item->part_id));
-    return ERRC_OK;
-}
-
-enum errc read_gc_query(struct reader *r)
-{
-    struct key first, end;
-    struct kv_iterator *it;
-    struct meta_gc_reply reply = { 0 };
-    uint32_t limit = read_limit(r, READ_ROWS_MAX);
-    reply.items = arena_zalloc(r->arena, limit * sizeof(*reply.items));
-    if (reply.items == NULL) {
-        return error_set(r->e, ERRC_LIMIT, "metadata query: too large");
-    }
-    key_table_u64(&first, TABLE_GC, r->query->from);
-    key_begin(&end, TABLE_GC + 1);
-    enum errc rc = read_walk(r, &first, &end, &it);
-    if (rc != ERRC_OK) {
-        return rc;
-    }
-    while (rc == ERRC_OK && reply.count < limit && r->kv->vt->iterator_valid(it)) {
-        rc = gc_take(r, it, &reply.items[reply.count]);
-        reply.count++;
-        r->kv->vt->iterator_next(it);
-    }
-    rc = read_walk_end(r, it, rc);
-    if (rc == ERRC_OK) {
-        meta_gc_reply_encode(r->reply, &reply);
-    }
-    return rc;
-}
-
 /* Whether a row of the repair queue is still the extent's: the walk sees an older state than the record. The next page begins
  * behind the rank of the last extent, which must be that of its row. */
 static bool still_there(struct slice key, const struct extent *extent)

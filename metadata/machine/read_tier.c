@@ -134,6 +134,20 @@ static enum errc usages_read(struct reader *r, struct meta_tiers_reply *reply)
     return rc;
 }
 
+enum errc read_backups_oldest(struct reader *r, uint64_t *ret_index)
+{
+    struct page page = { .item_bytes = sizeof(struct meta_backup), .limit = META_BACKUPS_MAX };
+    const enum errc rc = table_read(r, &page, TABLE_BACKUP);
+    const struct meta_backup *backups = page.items;
+    *ret_index = UINT64_MAX;
+    for (uint32_t i = 0; i < page.count; i++) {
+        if (backups[i].oldest_index < *ret_index) {
+            *ret_index = backups[i].oldest_index;
+        }
+    }
+    return rc;
+}
+
 enum errc read_tiers_query(struct reader *r)
 {
     struct page totals = { .item_bytes = sizeof(struct meta_tier_total), .limit = STORAGE_CLASSES_MAX };

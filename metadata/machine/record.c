@@ -502,13 +502,18 @@ enum errc record_extent_decode(struct slice value, struct extent *ret)
 void record_gc_encode(struct enc *enc, const struct gc_record *in)
 {
     enc_reset(enc);
-    bool with_key = in->kind == GC_BODY || ((in->kind == GC_BUCKET || in->kind == GC_TRACES) && in->key.len > 0);
+    bool with_key = in->kind == GC_BODY || ((in->kind == GC_BUCKET || in->kind == GC_TRACES) && in->key.len > 0) ||
+                    (in->kind == GC_EXTENT && in->unpacked.len > 0);
     enc_u8(enc, with_key ? RECORD_GC_KEY : RECORD_VERSION);
     enc_u8(enc, in->kind);
     enc_uint(enc, in->index);
     switch (in->kind) {
     case GC_EXTENT:
         extent_encode(enc, &in->extent);
+        if (with_key) {
+            enc_uint(enc, in->bucket);
+            enc_bytes(enc, in->unpacked);
+        }
         break;
     case GC_REFS:
         enc_uint(enc, in->ref_count);
@@ -545,13 +550,17 @@ enum errc record_gc_decode(struct slice value, struct gc_record *ret)
         return rc;
     }
     *ret = (struct gc_record){ .kind = dec_u8(&dec) };
-    if (ret->kind == GC_BODY ? !with_key : with_key && ret->kind != GC_BUCKET && ret->kind != GC_TRACES) {
+    if (ret->kind == GC_BODY ? !with_key : with_key && ret->kind != GC_BUCKET && ret->kind != GC_TRACES && ret->kind != GC_EXTENT) {
         return ERRC_CORRUPT;
     }
     ret->index = dec_uint(&dec);
     switch (ret->kind) {
     case GC_EXTENT:
         extent_decode(&dec, &ret->extent);
+        if (with_key) {
+            ret->bucket = dec_uint(&dec);
+            ret->unpacked = dec_bytes(&dec);
+        }
         break;
     case GC_REFS:
         ret->ref_count = uint32(&dec);

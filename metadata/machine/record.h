@@ -18,7 +18,7 @@
 #define RECORD_STATE_LEVELS 2  /* of STATE from level 2 on */
 #define RECORD_COUNTS_PARTS 2  /* of the counters of a bucket that has bytes in parts */
 #define RECORD_COUNTS_PART_ROWS 3  /* also with the number of parts; from level 11 on */
-#define RECORD_GC_KEY 2      /* version of a gc item of kind GC_BODY, and of GC_BUCKET once it has a place */
+#define RECORD_GC_KEY           2  /* version of a gc item that has keys */
 #define RECORD_PART_CHUNK       128    /* part references in one PART_LIST record */
 
 struct machine_counters {
@@ -106,6 +106,8 @@ struct gc_record {
     uint32_t done, part_count; /* parts dropped, of a list; GC_UPLOAD, GC_BUCKET: number of the next part */
     struct slice key; /* GC_BODY: of the object; GC_BUCKET: of the map, the upload that it has reached; borrowed */
     uint64_t seq;     /* and of the version */
+    /* GC_EXTENT: the versions of `bucket` that were unpacked from it, each as `bytes` key and `uint` sequence. Borrowed. */
+    struct slice unpacked;
 };
 
 struct session_record {

@@ -119,6 +119,64 @@ def tiered_objects_outlive_every_disk(world):
     server.up().run("status", "--wait", "1m")
 
 
+def with_an_emptied_pack(store):
+    """One small object is backed up in a pack, and then is alone in the metadata. Returns the model and that version."""
+    store.run("recovery", "export", store.home / "recovery.txt")
+    store.add_remote("vault", store.world.vault)
+    model, s3 = Model(store, random.Random(1)), store.s3()
+    survivor, *others = [model.put(s3, "plain", f"small{number:02}", [8000]) for number in range(40)]
+    until("the objects are packed", lambda: store.ask("explain", "plain", survivor.key)["extents"])
+    schedule(store)
+    model.backed_up()
+    for version in others:
+        equal(version.request(s3, "DELETE").status, 204, f"the delete of {version}")
+        version.is_deleted = True
+    until("the survivor is unpacked", lambda: not store.ask("explain", "plain", survivor.key)["extents"])
+    until("the other packs are freed", lambda: store.ask("status")["gc_items"] <= 1)
+    store.await_collector()
+    return model, survivor
+
+
+def an_unpacked_object_survives_a_restore(world):
+    server = Single(world, "s", 3).up()
+    model, survivor = with_an_emptied_pack(server)
+    server.up().await_collector()
+    lose_metadata(server)
+    restore(server)
+    model.restored(server.up("--recovery-file", server.home / "recovery.txt").ask("metadata", "salvage"))
+    survivor.check(server.s3())
+    model.check()
+
+
+def a_repacked_object_releases_its_pack(world):
+    server = Single(world, "s", 3).up()
+    model, survivor = with_an_emptied_pack(server)
+    for number in range(40):
+        model.put(server.s3(), "plain", f"then{number:02}", [8000])
+    until("the old pack is freed", lambda: server.ask("status")["gc_items"] == 0)
+    until("the others are packed too", lambda: server.ask("explain", "plain", "then15")["extents"])
+    lose_metadata(server)
+    restore(server)
+    model.restored(server.up("--recovery-file", server.home / "recovery.txt").ask("metadata", "salvage"))
+    survivor.check(server.s3())
+    model.check()
+
+
+def a_kept_pack_blocks_no_drain_and_expires_with_its_backup(world):
+    cluster = Cluster(world, nodes=4)
+    model, _ = with_an_emptied_pack(cluster)
+    equal(cluster.ask("status")["gc_items"], 1, "kept packs")
+    for disk in cluster.ask("disk", "list")["disks"][:2]:  # One of any two has a shard of the pack.
+        cluster.nodes.append(cluster.join("storage-node", 1))
+        cluster.run("disk", "drain", disk["id"])
+        cluster.insist("disk", "remove", disk["id"])
+    cluster.run("status", "--wait", "1m")
+    cluster.insist("fsck")
+    schedule(cluster, "--every", "2s", "--keep", "2s")
+    until("the pack is freed", lambda: cluster.ask("status")["gc_items"] == 0)
+    model.check()
+
+
 def old_backups_expire_while_clients_write(world):
     server = Single(world, "s", 1).up()
     model, vault = backed_up(server), world.vault.s3()
@@ -178,4 +236,6 @@ def a_cluster_restores_from_the_remote(world):
 
 if __name__ == "__main__":
     run_cases("remote_backup", [a_server_restores_and_salvages, tiered_objects_outlive_every_disk, old_backups_expire_while_clients_write,
-                                problems_are_reported, a_cluster_restores_from_the_remote, a_failed_restore_removes_only_what_it_fetched])
+                                problems_are_reported, a_cluster_restores_from_the_remote, a_failed_restore_removes_only_what_it_fetched,
+                                an_unpacked_object_survives_a_restore, a_repacked_object_releases_its_pack,
+                                a_kept_pack_blocks_no_drain_and_expires_with_its_backup])

@@ -14,7 +14,6 @@ import time
 from tests.compression.compressible import CompressibleModel
 from tests.harness.counter import Counter, NeedsPrivilege, equal, true
 from tests.harness.preload import shifted_clock
-from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.machine_cluster import MachineCluster
 from tests.recovery.model import LARGE_SIZES, Model, configure, delete_prefix
@@ -37,11 +36,9 @@ VOTER_FILES = ["identity", "node.key", "node.pem", "ca.pem", "ca.key", "credenti
 
 class Drill:
     actions, model_class, script = ACTIONS, Model, "drill.py"
-    voter_metrics = "/metrics"
 
     def __init__(self, world, seed):
         self.world, self.random, self.sites = world, random.Random(seed), 0
-        self.unpacked_counts, self.has_unpacked = {}, False
         try:
             world.mount(world.folder / "trial", 1)
             self.voter_megabytes = VOTER_MEGABYTES
@@ -150,32 +147,17 @@ class Drill:
             self.cluster.change_class(bucket, "COLD")
         self.model.tiered(("plain", "locked"))
         if self.random.random() < 0.7:
-            until("the local shards are freed", lambda: self.cluster.ask("status")["gc_items"] == 0)
+            self.cluster.await_collector()
 
     def tier_back(self):
         self.cluster.change_class(self.random.choice(["plain", "locked"]), "STANDARD")
 
-    def note_unpacking(self):
-        """Returns whether objects were unpacked since the last backup. It runs after each action, because a restart resets the counters."""
-        counts = {voter.name: count for voter in self.cluster.voters
-                  if (count := read_metric(voter.admin, "cairn_objects_unpacked_total", self.voter_metrics))}
-        self.has_unpacked |= counts != self.unpacked_counts
-        self.unpacked_counts = counts
-        return self.has_unpacked
-
     def back_up(self):
-        self.note_unpacking()
-        self.has_unpacked = False
         self.cluster.back_up()
         self.model.backed_up()
 
-    def back_up_unpacked(self):
-        """A restore loses older small objects that have moved back into the metadata since the backup."""
-        while self.note_unpacking():
-            self.back_up()
-
     def thin_packs(self):
-        """After a backup, packs are emptied and freed. The survivor stays in the metadata, unless other objects fill a pack with it."""
+        """After a backup, packs are emptied. The survivor stays in the metadata, unless other objects fill a pack with it."""
         s3 = self.cluster.s3()
         versions = [self.model.put(s3, "plain", self.model.name("packed"), [8000]) for _ in range(PACKED_OBJECTS)]
         survivor = versions[len(versions) // 2]
@@ -189,7 +171,7 @@ class Drill:
                 equal(version.request(s3, "DELETE").status, 204, f"the delete of {version}")
                 version.is_deleted = True
         until("the survivor has left its extent", lambda: extent_ids() != first_ids, pause_seconds=1)
-        until("its extent is freed", lambda: self.cluster.ask("status")["gc_items"] == 0)
+        self.cluster.await_collector()
 
     def resume_after_salvage(self):
         self.cluster.run("metadata", "salvage", "--discard")
@@ -204,11 +186,9 @@ class Drill:
         self.back_up()
 
     def restore(self):
-        self.back_up_unpacked()
         self.finish_restore(self.cluster.restore()[1])
 
     def restore_from_voter_files(self):
-        self.back_up_unpacked()
         self.cluster.lose_voters()
         shutil.copytree(self.cluster.home / "saved", self.cluster.first_voter.data)
         self.cluster.rebuild(self.cluster.first_voter)
@@ -305,7 +285,6 @@ class Drill:
         self.cluster.settle()
         self.model.check()
         self.model.check_replication(self.world.vault)
-        self.note_unpacking()
         true(all(member.is_running() for member in self.cluster.members()), "every process is still running")
 
 
@@ -314,7 +293,7 @@ class MachineDrill(Drill):
 
     actions = [*(action for action in ACTIONS if action not in ("replace_voter_unseen", "restore_from_voter_files")),
                "replace_machine", "remove_machine"]
-    script, voter_metrics = "drill.py --machines", "/metrics/voter"
+    script = "drill.py --machines"
 
     def new_site(self):
         self.sites += 1

@@ -158,6 +158,19 @@ class Procedures(StoreClient):
     def advice(self, kind):
         return {row["id"]: row for row in self.ask("status")[kind]}
 
+    def await_collector(self):
+        """The queue need not become empty, because it keeps emptied packs for backups. It has settled when only a new item leaves it."""
+        s3 = self.s3()
+        true(s3.request("PUT", "/probe").status in (200, 409), "the bucket for the marker exists")
+
+        def has_settled():
+            ok(s3.put("probe", "garbage", bytes(300000)))
+            count = self.ask("status")["gc_items"]
+            ok(s3.delete("probe", "garbage"))
+            until("a new item is freed", lambda: self.ask("status")["gc_items"] <= count)
+            return self.ask("status")["gc_items"] == count
+        until("the collector has settled", has_settled)
+
     def add_remote(self, name, other, *options):
         secret = self.world.folder / "secret"
         secret.write_text(SECRET)

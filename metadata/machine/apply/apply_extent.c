@@ -206,7 +206,9 @@ static void change_flush(struct apply *a, const struct extent_change *change)
         apply_tally_count(a, &change->after, true);
     }
     if (!change->exists) {
-        struct gc_record item = { .kind = GC_EXTENT, .extent = change->before };
+        struct gc_record item = {
+            .kind = GC_EXTENT, .extent = change->before, .bucket = change->unpacked_bucket, .unpacked = change->unpacked
+        };
         item.extent.references = 0;
         item.extent.was_moved_from = change->after.was_moved_from;
         apply_delete(a, &key);

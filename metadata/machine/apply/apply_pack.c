@@ -6,6 +6,7 @@
  */
 #include "common/base/assert.h"
 #include "common/base/bytes.h"
+#include "common/base/level.h"
 #include "common/base/mem.h"
 #include "metadata/machine/pack_queue.h"
 
@@ -108,7 +109,8 @@ static enum errc object_requeue(struct apply *a, uint64_t bucket, const struct m
 }
 
 /* The version's data are these bytes, if they stand there in the extent. */
-static enum errc object_unpack(struct apply *a, const struct meta_objects_pack *cmd, const struct meta_packed *object, struct enc *value)
+static enum errc object_unpack(struct apply *a, const struct meta_objects_pack *cmd, const struct meta_packed *object, struct enc *value,
+                               struct enc *unpacked)
 {
     struct key key;
     struct body_record body;
@@ -138,23 +140,42 @@ static enum errc object_unpack(struct apply *a, const struct meta_objects_pack *
     record = machine_record(a->m);
     record_bytes_encode(record, object->bytes);
     apply_put(a, &key, record);
+    enc_bytes(unpacked, object->key);
+    enc_uint(unpacked, object->seq);
     a->result.value++;
     return rc == ERRC_OK ? object_requeue(a, cmd->bucket_id, object, &body) : rc;
+}
+
+/* Until they are packed again, the emptied extent has the only copy of them that a restore can find (read_gc.c). */
+static enum errc unpacked_note(struct apply *a, const struct meta_objects_pack *cmd, struct slice unpacked)
+{
+    struct extent_change *change;
+    const enum errc rc = extent_find(a, cmd->extent.id, &change);
+    if (rc == ERRC_OK && machine_level(a->m) >= LEVEL_MOVED_FROM) {
+        change->unpacked_bucket = cmd->bucket_id;
+        change->unpacked = unpacked;
+    }
+    return rc;
 }
 
 enum errc apply_objects_unpack(struct apply *a, const struct meta_objects_pack *cmd)
 {
     struct enc *value = machine_scratch(a->m);
+    struct enc *unpacked = machine_scratch(a->m);
     if (!in_order(cmd)) {
         apply_outcome(a, META_INVALID);
         return ERRC_OK;
     }
     enum errc rc = ERRC_OK;
     for (uint32_t i = 0; rc == ERRC_OK && i < cmd->count; i++) {
-        rc = object_unpack(a, cmd, &cmd->objects[i], value);
+        rc = object_unpack(a, cmd, &cmd->objects[i], value, unpacked);
     }
-    if (rc == ERRC_OK && a->result.value == 0) {
+    if (rc != ERRC_OK) {
+        return rc;
+    }
+    if (a->result.value == 0) {
         apply_outcome(a, META_STALE);
+        return ERRC_OK;
     }
-    return rc;
+    return unpacked_note(a, cmd, enc_slice(unpacked));
 }

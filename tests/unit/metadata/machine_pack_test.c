@@ -1,6 +1,7 @@
 /* Packing: inline bytes leave for a shared extent and come back; what was deleted or changed meanwhile is passed over. */
 #include "common/base/bytes.h"
 #include "common/base/cluster_size.h"
+#include "common/base/level.h"
 #include "metadata/machine/key.h"
 #include "metadata/machine/machine_audit.h"
 #include "tests/lib/kv_memory.h"
@@ -100,6 +101,81 @@ static void bytes_move_and_come_back(void **state)
     assert_int_equal(fixture_status(&p.f).extents, 0);
     assert_int_equal(fixture_gc(&p.f).count, 1);
     assert_int_equal(pack(&p, META_CMD_OBJECTS_UNPACK, OBJECTS).outcome, META_STALE); /* again: nothing is there */
+    fixture_close(&p.f);
+}
+
+static void backup_step(struct packing *p, enum meta_backup_step step, const char *destination, uint64_t oldest_index)
+{
+    const struct meta_command command = { .type = META_CMD_BACKUP_PUT,
+                                          .backup_put = { (uint8_t)step, slice_str(destination), oldest_index } };
+    assert_int_equal(fixture_apply(&p->f, &command).outcome, META_OK);
+}
+
+/* A backup has all objects in the pack. Then "a" and "d" are deleted, and "b" and "c" unpacked. */
+static void packing_empty_after_backup(struct packing *p, uint8_t level)
+{
+    packing_open(p, META_VERSIONING_UNSET);
+    fixture_level(&p->f, level);
+    for (uint32_t i = 0; i < OBJECTS; i++) {
+        p->objects[i].bytes = SLICE_EMPTY; /* no nonce is compared */
+    }
+    assert_int_equal(pack(p, META_CMD_OBJECTS_PACK, OBJECTS).value, OBJECTS);
+    backup_step(p, META_BACKUP_BEGIN, "earlier", 0);
+    assert_int_equal(fixture_delete(&p->f, p->bucket, "a").outcome, META_OK);
+    assert_int_equal(fixture_delete(&p->f, p->bucket, "d").outcome, META_OK);
+    for (uint32_t i = 0; i < OBJECTS; i++) {
+        p->objects[i].bytes = slice_of(p->bytes[i], OBJECT_BYTES);
+    }
+    assert_int_equal(pack(p, META_CMD_OBJECTS_UNPACK, OBJECTS).value, 2);
+    fixture_audit(&p->f);
+}
+
+static bool is_pack_kept(struct packing *p)
+{
+    const struct meta_gc_reply page = fixture_gc(&p->f);
+    assert_int_equal(page.count, 1);
+    return page.items[0].kind == META_GC_KEPT;
+}
+
+static void an_emptied_pack_waits_for_its_last_inline_object(void **state)
+{
+    (void)state;
+    struct packing p;
+    packing_empty_after_backup(&p, LEVEL_MOVED_FROM);
+    assert_true(is_pack_kept(&p));
+    assert_int_equal(fixture_delete(&p.f, p.bucket, "b").outcome, META_OK);
+    assert_true(is_pack_kept(&p));
+
+    p.extent = fixture_extent(&p.f, EXTENT_BYTES);
+    p.objects[0] = p.objects[2];
+    p.objects[0].bytes = SLICE_EMPTY;
+    assert_int_equal(pack(&p, META_CMD_OBJECTS_PACK, 1).value, 1);
+    assert_false(is_pack_kept(&p));
+    fixture_collect(&p.f);
+    fixture_close(&p.f);
+}
+
+static void an_emptied_pack_waits_only_for_earlier_backups(void **state)
+{
+    (void)state;
+    struct packing p;
+    packing_empty_after_backup(&p, LEVEL_MOVED_FROM);
+    const uint64_t emptied_index = fixture_gc(&p.f).items[0].index;
+    backup_step(&p, META_BACKUP_BEGIN, "a later one", 0);
+    backup_step(&p, META_BACKUP_SET, "earlier", emptied_index - 1);
+    assert_true(is_pack_kept(&p));
+    backup_step(&p, META_BACKUP_SET, "earlier", emptied_index);
+    assert_false(is_pack_kept(&p));
+    fixture_close(&p.f);
+}
+
+/* The previous release can read neither the record nor the answer. */
+static void no_pack_is_kept_during_an_upgrade(void **state)
+{
+    (void)state;
+    struct packing p;
+    packing_empty_after_backup(&p, LEVEL_MOVED_FROM - 1);
+    assert_false(is_pack_kept(&p));
     fixture_close(&p.f);
 }
 
@@ -339,6 +415,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bytes_move_and_come_back),
+        cmocka_unit_test(an_emptied_pack_waits_for_its_last_inline_object),
+        cmocka_unit_test(an_emptied_pack_waits_only_for_earlier_backups),
+        cmocka_unit_test(no_pack_is_kept_during_an_upgrade),
         cmocka_unit_test(what_changed_meanwhile_stays),
         cmocka_unit_test(refused),
         cmocka_unit_test(pages),
