@@ -145,6 +145,20 @@ static void expansions_start(struct gc_worker *worker)
 
 /* ---- pages ---- */
 
+/* On full disks the pack must go, or its objects could never be packed again, and deleting would make no room. */
+static bool is_kept_for_backup(const struct gc_worker *worker, const struct meta_gc_item *item)
+{
+    if (item->kind != META_GC_KEPT) {
+        return false;
+    }
+    struct cluster_map *map = worker->config.store->map;
+    const struct extent *pack = &item->extent;
+    const uint8_t width = (uint8_t)(pack->class_k + pack->class_m);
+    const uint8_t medium = cluster_map_group_medium(map, pack->group);
+    struct cluster_map_placement placement;
+    return cluster_map_place(map, pack->id, pack->class_k, pack->class_m, width, medium, NULL, 0, &placement) != ERRC_NO_SPACE;
+}
+
 static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page)
 {
     const uint64_t horizon = session_deletion_horizon(worker->config.store->session);
@@ -162,7 +176,7 @@ static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page
         }
         if (item->kind == 2) {
             worker->expand_seqs[worker->expand_count++] = item->seq;
-        } else if (item->kind == META_GC_KEPT || (item->extent.was_moved_from && move_horizon <= item->index)) {
+        } else if ((item->extent.was_moved_from && move_horizon <= item->index) || is_kept_for_backup(worker, item)) {
             worker->stay_count++; /* a restore would look for a live version there */
         } else {
             free_round_add(&job->round, &item->extent, UINT32_MAX, &job->items[job->count]);

@@ -239,7 +239,9 @@ static FIELDS(meta_gc_item,
     WHEN(meta_gc_item, kind, 1, 1),
     PART(meta_gc_item, extent, extent),
     WHEN(meta_gc_item, kind, 2, 2),
-    RAW(meta_gc_item, part_id));
+    RAW(meta_gc_item, part_id),
+    WHEN(meta_gc_item, kind, META_GC_KEPT, META_GC_KEPT),
+    PART(meta_gc_item, extent, extent));
 static FIELDS(meta_gc_reply, ARRAY(meta_gc_reply, count, items, REPLY_ROWS_MAX, meta_gc_item));
 static FIELDS(meta_repair_reply, ARRAY(meta_repair_reply, count, extents, REPLY_ROWS_MAX, extent));
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Scheduled, encrypted metadata backups at a remote, and restores from them."""
+import itertools
 import json
 import random
 import shutil
@@ -9,7 +10,7 @@ from tests.harness.counter import equal, true
 from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.model import Model
-from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases
+from tests.recovery.stores import MIB, Cluster, Single, ok, run_cases, take_space
 
 
 def schedule(store, *options, remote="vault", to="s3://backups/site", **expected):
@@ -177,6 +178,32 @@ def a_kept_pack_blocks_no_drain_and_expires_with_its_backup(world):
     model.check()
 
 
+def deleting_small_objects_frees_a_full_server(world):
+    server = Single(world, "s", 3)
+    for disk in server.disks:
+        world.mount(disk, 200)
+    server.up().add_remote("vault", world.vault)
+    s3, keys = server.s3(), [f"small{number:04}" for number in range(2000)]
+    ok(s3.make_bucket("plain"))
+    for key in keys:
+        ok(s3.put("plain", key, random.randbytes(8000)))
+    until("they are packed", lambda: read_metric(server.admin, "cairn_objects_packed_total") >= len(keys) - 40)
+    schedule(server)
+    for disk in server.disks:
+        take_space(disk, 8)
+    names = (f"ballast{number}" for number in itertools.count())
+    for size in (MIB, 100000):
+        while (status := s3.put("plain", next(names), bytes(size)).status) == 200:
+            pass
+    equal(status, 507, "the refusal")
+    for number, key in enumerate(keys):
+        if number % 5 < 3:
+            ok(s3.delete("plain", key))
+    until("the others are unpacked", lambda: read_metric(server.admin, "cairn_objects_unpacked_total") >= 700)
+    until("they are packed again", lambda: read_metric(server.admin, "cairn_objects_packed_total") >= len(keys) + 700)
+    until("writes resume", lambda: s3.put("plain", "again", bytes(200000)).status == 200)
+
+
 def old_backups_expire_while_clients_write(world):
     server = Single(world, "s", 1).up()
     model, vault = backed_up(server), world.vault.s3()
@@ -238,4 +265,4 @@ if __name__ == "__main__":
     run_cases("remote_backup", [a_server_restores_and_salvages, tiered_objects_outlive_every_disk, old_backups_expire_while_clients_write,
                                 problems_are_reported, a_cluster_restores_from_the_remote, a_failed_restore_removes_only_what_it_fetched,
                                 an_unpacked_object_survives_a_restore, a_repacked_object_releases_its_pack,
-                                a_kept_pack_blocks_no_drain_and_expires_with_its_backup])
+                                a_kept_pack_blocks_no_drain_and_expires_with_its_backup, deleting_small_objects_frees_a_full_server])

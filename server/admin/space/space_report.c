@@ -56,7 +56,8 @@ static const struct part_text {
     [PART_UNCOUNTED] = { "uncounted", "current", .label = "Objects that are still being counted" },
     [PART_PARITY] = { "parity", "parity", .label = "Parity" },
     [PART_DELETED] = { "deleted", "waiting", "Waiting to be freed: deleted or moved", "Deleted or moved shards",
-                       "They are freed once older downloads have ended, if their disks are online and repair is not paused." },
+                       "They are freed once older downloads have ended, if their disks are online and repair is not paused. "
+                       "An emptied packed extent also waits while a backup needs it." },
     [PART_DEAD_IN_PACKS] = { "dead_in_packs", "waiting", "Waiting to be freed: in packed extents", "Deleted small objects",
                              "A packed extent is freed once half of its objects are deleted." },
     [PART_PARTLY_USED] = { "partly_used", "waiting", "Waiting to be freed: partly used extents", "The unused parts of extents",

@@ -140,7 +140,7 @@ int metadata_backup_destinations_command(const struct command_call *call)
 
 static void forgotten_print(const json_t *json)
 {
-    (void)printf("Deleted data is no longer kept in remote classes for the backups at %s.\n", format_text(json, "name"));
+    (void)printf("Deleted tiered data and emptied packed extents are no longer kept for the backups at %s.\n", format_text(json, "name"));
 }
 
 int metadata_forget_backups_command(const struct command_call *call)
