@@ -121,12 +121,12 @@ def an_old_gateway_reads_from_new_nodes(_world: object) -> None:
 
 
 def check_prefetch(store: Server | Cluster) -> None:
-    """The probes lie 1 MiB inside shards that no range touches. The ninth range prefetches up to the end."""
+    """The probes lie almost 1 MiB inside shards that no range touches. The eighth range prefetches at least 1 MiB of each."""
     upload(store.s3())
     shards = last_shards(store)
 
     def is_loaded() -> bool:
-        return any(is_cached(segment_of(shard), shard["offset"] + MIB) for shard in shards)
+        return any(is_cached(segment_of(shard), shard["offset"] + MIB * 15 // 16) for shard in shards)
     evict(map(segment_of, shards))
     if is_loaded():
         raise Skip("the file system keeps its files in memory")
