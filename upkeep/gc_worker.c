@@ -7,6 +7,7 @@
 
 #include "common/base/assert.h"
 #include "common/base/mem.h"
+#include "gateway/data/cluster_map_rewrite.h"
 #include "upkeep/free_round.h"
 
 #define PAGE_ITEMS        512
@@ -45,6 +46,7 @@ struct gc_round {
     uint32_t count;
     uint64_t seqs[PAGE_ITEMS];
     struct free_item items[PAGE_ITEMS];
+    bool is_given_up[PAGE_ITEMS]; /* a backup needs it */
 };
 
 struct gc_expansion {
@@ -85,11 +87,15 @@ static void on_freed(void *data)
 {
     struct gc_round *job = data;
     struct gc_worker *worker = job->worker;
-    uint32_t count = 0;
+    uint32_t count = 0, given_up_count = 0;
     for (uint32_t i = 0; i < job->count; i++) {
         if (free_round_freed(&job->round, &job->items[i])) {
             job->seqs[count++] = job->seqs[i];
+            given_up_count += job->is_given_up[i];
         }
+    }
+    if (given_up_count > 0 && worker->config.on_packs_given_up != NULL) {
+        worker->config.on_packs_given_up(given_up_count);
     }
     worker->call_count -= job->round.disks.count;
     worker->stay_count += job->count - count;
@@ -145,7 +151,7 @@ static void expansions_start(struct gc_worker *worker)
 
 /* ---- pages ---- */
 
-/* On full disks the pack must go, or its objects could never be packed again, and deleting would make no room. */
+/* If full disks leave no room for a new pack like it, the old one must go. Otherwise deleting would never make room. */
 static bool is_kept_for_backup(const struct gc_worker *worker, const struct meta_gc_item *item)
 {
     if (item->kind != META_GC_KEPT) {
@@ -153,10 +159,15 @@ static bool is_kept_for_backup(const struct gc_worker *worker, const struct meta
     }
     struct cluster_map *map = worker->config.store->map;
     const struct extent *pack = &item->extent;
-    const uint8_t width = (uint8_t)(pack->class_k + pack->class_m);
-    const uint8_t medium = cluster_map_group_medium(map, pack->group);
+    const struct rewrite_wish wish = { .id = pack->id,
+                                       .k = pack->class_k,
+                                       .m = pack->class_m,
+                                       .width = (uint8_t)(pack->class_k + pack->class_m),
+                                       .medium = cluster_map_group_medium(map, pack->group),
+                                       .stored_bytes = pack->stored_bytes,
+                                       .may_use_low_disks = true };
     struct cluster_map_placement placement;
-    return cluster_map_place(map, pack->id, pack->class_k, pack->class_m, width, medium, NULL, 0, &placement) != ERRC_NO_SPACE;
+    return cluster_map_place_move(map, &wish, &placement) != ERRC_NO_SPACE;
 }
 
 static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page)
@@ -180,6 +191,7 @@ static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page
             worker->stay_count++; /* a restore would look for a live version there */
         } else {
             free_round_add(&job->round, &item->extent, UINT32_MAX, &job->items[job->count]);
+            job->is_given_up[job->count] = item->kind == META_GC_KEPT;
             job->seqs[job->count++] = item->seq;
         }
         worker->cursor = item->seq + 1;

@@ -651,7 +651,7 @@ struct meta_session_open { struct node_id node; uint64_t opened_ms; };
 struct meta_session_reserve { uint64_t session; };  /* result value: first of SESSION_IDS_RESERVED counters */
 struct meta_session_close { uint64_t session; };    /* compare-and-set OPEN -> CLOSED */
 
-#define META_GC_KEPT 3 /* An emptied pack that a backup still needs. Ask again later. From level 13 on. */
+#define META_GC_KEPT 3 /* An emptied pack that a backup still needs. Only full disks allow freeing it. From level 13 on. */
 struct meta_gc_item {
     uint64_t seq;                  /* of the queue, grows */
     uint64_t index;                /* log index of the delete: freed only when every live read holds a greater one */

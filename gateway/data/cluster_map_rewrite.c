@@ -29,6 +29,16 @@ enum errc cluster_map_place_rewrite(struct cluster_map *map, const struct rewrit
     return ERRC_OK;
 }
 
+enum errc cluster_map_place_move(struct cluster_map *map, const struct rewrite_wish *wish, struct cluster_map_placement *ret)
+{
+    const struct scheme class = { (uint8_t)(wish->width - wish->m), wish->m };
+    const enum errc rc = cluster_map_place_rewrite(map, wish, ret);
+    if (rc == ERRC_OK && ret->level < cluster_map_goal(map, class, wish->medium).wanted) {
+        return ret->has_full_disks ? ERRC_NO_SPACE : ERRC_UNAVAILABLE;
+    }
+    return rc;
+}
+
 enum errc cluster_map_place_upgrade(struct cluster_map *map, const struct extent *extent, bool is_repair, struct cluster_map_placement *ret)
 {
     const struct extent_upgrade to = extent->upgrade;

@@ -20,7 +20,9 @@ struct rewrite_wish {
 
 /* The placement has all the parity that is asked for. Otherwise NO_SPACE if more room would help, or else UNAVAILABLE. */
 MUST_CHECK enum errc cluster_map_place_rewrite(struct cluster_map *map, const struct rewrite_wish *wish, struct cluster_map_placement *ret);
-/* The same for the whole scheme that the extent is marked for. */
+/* The same for a new extent that versions move to. It must also survive all that its class can, such as the loss of a machine. */
+MUST_CHECK enum errc cluster_map_place_move(struct cluster_map *map, const struct rewrite_wish *wish, struct cluster_map_placement *ret);
+/* As cluster_map_place_rewrite(), for the whole scheme that the extent is marked for. */
 MUST_CHECK enum errc cluster_map_place_upgrade(struct cluster_map *map, const struct extent *extent, bool is_repair,
                                                struct cluster_map_placement *ret);
 /* These shards (bits by index) are about to be written. They count against the room of their disks until the nodes have reported them. */

@@ -426,11 +426,7 @@ static enum errc placement_find(const struct extent_writer *writer, const struct
         return cluster_map_place(writer->store->map, writer->extent.id, p->k, p->m, p->width, p->medium, avoid, avoid_count, ret);
     }
     const struct rewrite_wish wish = { writer->extent.id, p->k, p->m, p->width, p->medium, avoid, avoid_count, p->bytes, p->frees_space };
-    const enum errc rc = cluster_map_place_rewrite(writer->store->map, &wish, ret);
-    if (rc == ERRC_OK && ret->level < writer_goal(writer).required) {
-        return ret->has_full_disks ? ERRC_NO_SPACE : ERRC_UNAVAILABLE;
-    }
-    return rc;
+    return cluster_map_place_move(writer->store->map, &wish, ret);
 }
 
 static void patience_begin(struct extent_writer *writer)

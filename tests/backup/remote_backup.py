@@ -178,8 +178,9 @@ def a_kept_pack_blocks_no_drain_and_expires_with_its_backup(world):
     model.check()
 
 
-def deleting_small_objects_frees_a_full_server(world):
-    server = Single(world, "s", 3)
+def with_many_packs(world, disk_count):
+    """Returns a server on small disks, and the keys of the objects that its backup has in packs."""
+    server = Single(world, "s", disk_count)
     for disk in server.disks:
         world.mount(disk, 200)
     server.up().add_remote("vault", world.vault)
@@ -189,19 +190,44 @@ def deleting_small_objects_frees_a_full_server(world):
         ok(s3.put("plain", key, random.randbytes(8000)))
     until("they are packed", lambda: read_metric(server.admin, "cairn_objects_packed_total") >= len(keys) - 40)
     schedule(server)
-    for disk in server.disks:
-        take_space(disk, 8)
-    names = (f"ballast{number}" for number in itertools.count())
-    for size in (MIB, 100000):
-        while (status := s3.put("plain", next(names), bytes(size)).status) == 200:
-            pass
-    equal(status, 507, "the refusal")
+    return server, keys
+
+
+def thin_out(server, keys):
+    s3 = server.s3()
     for number, key in enumerate(keys):
         if number % 5 < 3:
             ok(s3.delete("plain", key))
     until("the others are unpacked", lambda: read_metric(server.admin, "cairn_objects_unpacked_total") >= 700)
     until("they are packed again", lambda: read_metric(server.admin, "cairn_objects_packed_total") >= len(keys) + 700)
+    true("event=packs_given_up" in server.log(), "the log warns")
+
+
+def deleting_small_objects_frees_a_full_server(world):
+    server, keys = with_many_packs(world, 3)
+    for disk in server.disks:
+        take_space(disk, 8)
+    s3, names = server.s3(), (f"ballast{number}" for number in itertools.count())
+    for size in (MIB, 100000):
+        while (status := s3.put("plain", next(names), bytes(size)).status) == 200:
+            pass
+    equal(status, 507, "the refusal")
+    thin_out(server, keys)
     until("writes resume", lambda: s3.put("plain", "again", bytes(200000)).status == 200)
+
+
+def deleting_small_objects_frees_some_full_disks(world):
+    """Clients can still write with less parity, but the packer cannot."""
+    server, keys = with_many_packs(world, 6)
+    for disk in server.disks[3:]:
+        take_space(disk, 8)
+    s3, names = server.s3(), (f"ballast{number}" for number in itertools.count())
+
+    def is_written_narrower():
+        ok(s3.put("plain", key := next(names), bytes(MIB)))
+        return len(server.ask("explain", "plain", key)["extents"][0]["shards"]) <= 3
+    until("three disks are full", is_written_narrower)
+    thin_out(server, keys)
 
 
 def old_backups_expire_while_clients_write(world):
@@ -265,4 +291,5 @@ if __name__ == "__main__":
     run_cases("remote_backup", [a_server_restores_and_salvages, tiered_objects_outlive_every_disk, old_backups_expire_while_clients_write,
                                 problems_are_reported, a_cluster_restores_from_the_remote, a_failed_restore_removes_only_what_it_fetched,
                                 an_unpacked_object_survives_a_restore, a_repacked_object_releases_its_pack,
-                                a_kept_pack_blocks_no_drain_and_expires_with_its_backup, deleting_small_objects_frees_a_full_server])
+                                a_kept_pack_blocks_no_drain_and_expires_with_its_backup, deleting_small_objects_frees_a_full_server,
+                                deleting_small_objects_frees_some_full_disks])
