@@ -28,7 +28,7 @@ def measure_writes(options):
     """Yields whether each figure is within its limit."""
     folder = scratch.make("cairn-image-")
     with tight_store(1, 1, options.mib, options.file_system, image_folder=None if options.in_memory else folder) as store:
-        load = Overwrites(store, options.mix)
+        load = Overwrites(store, options.mix, turnover_max=float("inf"))
         for share, limit, warm_up, measured in (FILLS[fill] for fill in sorted(options.fill)):
             load.fill(share)
             load.overwrite(warm_up)

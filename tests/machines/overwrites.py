@@ -9,15 +9,17 @@ from tests.harness.counter import equal
 from tests.machines.client import BUCKET, KIB, MIB, Client, Shape, contents
 
 CLIENT_COUNT = 8
+# Capacities per second. Replaced data stays for up to two seconds, and a fast computer could fill such small disks with it alone.
+TURNOVER_MAX = 0.025
 # Sizes are spread evenly over the orders of magnitude between the two bounds.
 MIXES = {"small": (12 * KIB, 48 * KIB), "medium": (100 * KIB, 250 * KIB), "large": (300 * KIB, 2 * MIB), "mixed": (KIB, 2 * MIB)}
 
 
 class Overwrites:
-    def __init__(self, store, mix, expansion=1.0):
+    def __init__(self, store, mix, expansion=1.0, turnover_max=TURNOVER_MAX):
         """`expansion` is the scheme's (K+M)/K."""
         self.store, self.bounds, self.expansion = store, MIXES[mix], expansion
-        self.random = random.Random(1)
+        self.random, self.turnover_max = random.Random(1), turnover_max
         self.sizes, self.generations = [], []
         self.refusals, self.seconds = collections.Counter(), []
         equal(Client(store.machines[0]).make_bucket(BUCKET).status, 200, "CreateBucket")
@@ -60,7 +62,13 @@ class Overwrites:
         """Writes shards of so many times the capacity, and returns their bytes."""
         count = capacities * self.store.capacity_bytes() / self.expansion * len(self.sizes) / sum(self.sizes)
         numbers = self.random.choices(range(len(self.sizes)), k=math.ceil(count))
-        self.in_parallel(self.put, numbers)
+        client_bytes_per_second = self.turnover_max * self.store.capacity_bytes() / self.expansion / CLIENT_COUNT
+
+        def put_at_pace(client, number):
+            due = time.monotonic() + self.sizes[number] / client_bytes_per_second
+            self.put(client, number)
+            time.sleep(max(0, due - time.monotonic()))
+        self.in_parallel(put_at_pace, numbers)
         return sum(self.sizes[number] for number in numbers) * self.expansion
 
     def await_collection(self):
