@@ -338,6 +338,8 @@ def tls_and_another_region(world):
     sh.write("in/small")
     sh.run(f"{CP} -r in s3://box; {CP} -r s3://box out; diff -r in out")
     has(sh.run("cairn share box/small"), ["https://", "eu-west-3"])
+    # Under TSan, parsing the system's certificates can use up the three seconds in which the command looks for a cause.
+    sh.env["SSL_CERT_FILE"] = cert
     sh.run(f"cairn ls --endpoint http://127.0.0.1:{sh.up.port}", 1, f"https://127.0.0.1:{sh.up.port}")
     sh.run('cairn ls box --endpoint "$CAIRN_ADMIN"', 1, "admin port")
 
