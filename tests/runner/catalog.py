@@ -42,7 +42,7 @@ class Suite:
     packages: list[str] = field(default_factory=list)
     build: list[str] = field(default_factory=lambda: ["release cairn"])
     prepare: list[str] = field(default_factory=list)
-    alone: bool = False
+    alone: bool | list[str] = False
     timeout: int = 600
     covers: list[str] = field(default_factory=list)
     minutes: float = 0.5
@@ -98,7 +98,7 @@ def cases_of(suite: Suite) -> dict[str, str]:
         return {WHOLE: ""}
     listed = _listed(suite)
     named = [*suite.cases, *suite.not_quick]
-    named += [name for tier in map(suite.share_in, FIXED_TIERS) if isinstance(tier, list) for name in tier]
+    named += [name for share in (*map(suite.share_in, FIXED_TIERS), suite.alone) if isinstance(share, list) for name in share]
     if unknown := [name for name in named if name not in listed]:
         raise CatalogError(f"tests/suites.toml names {', '.join(unknown)} for {suite.name}, but {suite.script} has no such case")
     if suite.cases:

@@ -36,6 +36,10 @@ class Job:
     def command(self) -> list[str]:
         return self.suite.command(*([] if self.suite.process == "script" else self.names))
 
+    def runs_alone(self) -> bool:
+        alone = self.suite.alone
+        return alone if isinstance(alone, bool) else any(name in alone for name in self.names)
+
     def log(self) -> Path:
         is_one_of_several = self.suite.process == "case" or self.suite.processes > 1
         return LOGS / (f"{self.suite.name}.{self.names[0]}.log" if is_one_of_several else f"{self.suite.name}.log")
@@ -69,7 +73,7 @@ class Pool:
 
     def results(self, jobs: list[Job], deadline: float | None) -> Iterator[tuple[Suite, str, Result]]:
         """Jobs that need the machine to themselves come first, one after the other."""
-        batches = [[job] for job in jobs if job.suite.alone] + [[job for job in jobs if not job.suite.alone]]
+        batches = [[job] for job in jobs if job.runs_alone()] + [[job for job in jobs if not job.runs_alone()]]
         for batch in batches:
             for job in batch:
                 self.threads.submit(self._run_reporting, job)

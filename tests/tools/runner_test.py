@@ -109,6 +109,15 @@ def a_divided_suite_runs_each_case_once(folder):
     equal(len(list(project.folder.glob("build/test-logs/*"))), 2, "processes")
 
 
+def a_case_that_runs_alone_ends_before_the_others_begin(folder):
+    Project(folder, """
+        def other(): true(os.path.exists("ended"), "it has begun too early")
+        def heavy():
+            time.sleep(1)
+            open("ended", "w").close()
+    """, 'alone = ["heavy"]').ends_with("2 passed, 0 failed, 0 skipped", 0)
+
+
 def a_daemon_ends_with_its_case(folder):
     project = Project(folder, LEAVES_A_DAEMON.format(mount="", seconds=0))
     project.ends_with("1 passed, 0 failed, 0 skipped", 0)
@@ -214,7 +223,7 @@ def main():
         the_tiers_take_their_cases, a_tier_cannot_name_a_case_that_is_gone, a_daemon_ends_with_its_case, nothing_is_left_after_ctrl_c,
         nothing_is_left_after_kill_9, no_mount_is_left, two_processes_get_different_ports, every_suite_is_in_the_full_tier,
         any_output_gives_each_test_one_result, a_c_program_counts_by_its_tests, a_divided_suite_runs_each_case_once,
-        a_c_test_is_not_run_only_with_a_reason)}
+        a_c_test_is_not_run_only_with_a_reason, a_case_that_runs_alone_ends_before_the_others_begin)}
     counter = Counter("runner")
     for name in choose(cases, sys.argv[1:]):
         with tempfile.TemporaryDirectory() as folder:
