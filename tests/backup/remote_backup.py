@@ -169,6 +169,9 @@ def a_kept_pack_blocks_no_drain_and_expires_with_its_backup(world):
     equal(cluster.ask("status")["gc_items"], 1, "kept packs")
     for disk in cluster.ask("disk", "list")["disks"][:2]:  # One of any two has a shard of the pack.
         cluster.nodes.append(cluster.join("storage-node", 1))
+        path = str(cluster.nodes[-1].disks[0])
+        until("the new disk is online", lambda path=path: any(
+            (row["path"], row["state"]) == (path, "online") for row in cluster.ask("disk", "list")["disks"]))
         cluster.run("disk", "drain", disk["id"])
         cluster.insist("disk", "remove", disk["id"])
     cluster.run("status", "--wait", "1m")
