@@ -2,13 +2,12 @@
 """Files as people type them give the intended result, or a refusal that names the cause (docs/reference/input-files.md)."""
 import json
 import os
-import shutil
 from pathlib import Path
 
 from tests.events.event_world import Hook
 from tests.harness.any_store import any_store
 from tests.harness.s3http import S3, md5_base64
-from tests.harness.server_world import equal, has, run_cases, true
+from tests.harness.server_world import equal, erase, has, run_cases, true
 
 
 def written(world, text):
@@ -33,7 +32,7 @@ def existing_names_keep_their_meaning(world):
     config = written(world, "[server]\n" + "".join(f"dir = {path}\n" for path in dirs))
     equal(world.up([], "--config", config).stop(), 0, "exit status")
     equal(sorted(path.parent.name for path in Path(world.base).glob("data/*/disk")), names, "formatted directories")
-    shutil.rmtree(dirs[3])
+    erase(dirs[3])
     has(world.up([], "--config", config).log, ["dir_missing", "disk #2"])
 
 

@@ -25,7 +25,7 @@ from tests.cluster.cluster_world import BINARY, fill as cluster_fill, with_clust
 from tests.harness.paths import binary
 from tests.harness.ports import free_ports
 from tests.harness.process import freeze
-from tests.harness.server_world import equal, has, run_cases, true
+from tests.harness.server_world import equal, erase, has, run_cases, true
 from tests.harness.waiting import until
 
 BODY = os.urandom(300000)
@@ -95,7 +95,7 @@ def durability_counts(world):
     equal({c["class"]: c["extents"] for c in d["classes"]}, {"4+2": 4, "1+2": 4}, "classes")
     equal(sum(c["stripes"] for c in d["classes"]), d["stripes"], "sum of the classes")
     equal((d["disks"], d["disks_away"]), (6, 0), "disks")
-    shutil.rmtree(dirs[1])
+    erase(dirs[1])
     up.wait_status("one disk lost", lambda s: [x["state"] for x in s["disks"]].count("online") == 5)
     d = ask(up, "durability")
     four_two = [c for c in d["classes"] if c["class"] == "4+2"][0]
@@ -158,7 +158,7 @@ def fsck_finds_lost_shards_and_an_absent_disk(world):
         true(finding["todo"] != "", "what to do")
     # Repair was told: it rebuilds them, and then all is clean.
     until(lambda: f"fsck is clean: {up.cli('fsck')}", lambda: up.cli("fsck")[0] == 0, pause_seconds=1)
-    shutil.rmtree(dirs[4])
+    erase(dirs[4])
     up.wait_status("one disk lost", lambda s: [x["state"] for x in s["disks"]].count("online") == 5)
     result = ask(up, "fsck", code=1)
     equal(result["findings_by_kind"], {"disk_unreachable": 1}, "an absent disk is no proof of anything else")
@@ -177,7 +177,7 @@ def fsck_runs_by_itself(world):
     until("a clean run", lambda: found().get("cairn_fsck_findings") == 0)
     true(found()["cairn_fsck_age_seconds"] <= time.monotonic() - started + 1, f"its age: {found()}")
     has(up.log, "event=fsck_clean", "a clean run")
-    shutil.rmtree(dirs[2])
+    erase(dirs[2])
     until("a run that misses a disk", lambda: found()["cairn_fsck_findings"] > 0)
     has(up.log, ["event=fsck_found", "disk_unreachable"], "a run that misses a disk")
 

@@ -1,12 +1,12 @@
 """Lost disks: removed under the running server, made unreadable, unmounted; then replaced."""
 import hashlib
 import os
-import shutil
 import subprocess
 import threading
 
 from tests.durability.faults_common import MIB, Broken, Server, ServerFailed, equal, is_root, mount_tmpfs, seeded, true, unmount
 from tests.harness.process import need
+from tests.harness.server_world import erase
 from tests.harness.waiting import until
 
 BUCKET = "loss"
@@ -33,11 +33,6 @@ def compare(server, wrote):
         equal(response.status, 200, f"get {key}: {response}")
         true(hashlib.sha256(response.body).hexdigest() == digest, f"{key}: wrong bytes")
     equal(sorted(set(s3.list_all(BUCKET)) & set(wrote)), sorted(wrote), "listing")
-
-
-def erase(disk):
-    """A running server may create a file in a folder that has just been emptied."""
-    until(f"{disk} is deleted", lambda: shutil.rmtree(disk, ignore_errors=True) or not os.path.exists(disk))
 
 
 def await_disks(server, count):

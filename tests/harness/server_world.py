@@ -37,6 +37,11 @@ def has(text, words, what="text"):
             raise AssertionError(f"{what}: no {word!r} in {text!r}")
 
 
+def erase(disk):
+    """A running server may create a file in a folder that has just been emptied."""
+    until(f"{disk} is deleted", lambda: shutil.rmtree(disk, ignore_errors=True) or not os.path.exists(disk))
+
+
 def listing(path):
     """Everything below path: name, kind, mode, size, digest of a file. What was written anywhere shows."""
     found = {}

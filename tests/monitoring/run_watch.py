@@ -27,7 +27,7 @@ from tests.harness.paths import binary
 from tests.harness.ports import free_port
 from tests.harness.preload import shifted_clock
 from tests.harness.s3http import S3
-from tests.harness.server_world import NeedsPrivilege, equal, has, run_cases, true
+from tests.harness.server_world import NeedsPrivilege, equal, erase, has, run_cases, true
 from tests.harness.waiting import until
 from tests.jobs.lifecycle import expires, rule as lifecycle_rule, rules_put
 from tests.monitoring.logs import deletion, document, log_to
@@ -298,7 +298,7 @@ def data_is_damaged(world):
             flip(paths[shard["disk"]], shard)
         up.ask("scrub", "start")
         prometheus.fires("CairnDataUnreadable")
-        shutil.rmtree(dirs[2])
+        erase(dirs[2])
         equal(prometheus.fires("CairnDiskDown"), [f"The disk {dirs[2]} is out of service."], "summaries")
         true(up.cli("fsck")[0] != 0, "fsck finds nothing")
         prometheus.fires("CairnFsckFindings")

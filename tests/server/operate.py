@@ -25,7 +25,7 @@ import boto3
 from tests.cluster.cluster_world import await_checks
 from tests.harness.ports import free_port
 from tests.harness.s3http import S3
-from tests.harness.server_world import NeedsPrivilege, Skip, as_nobody, equal, has, open_files, run_cases, superblock_edit, true
+from tests.harness.server_world import NeedsPrivilege, Skip, as_nobody, equal, erase, has, open_files, run_cases, superblock_edit, true
 from tests.harness.store_client import read_metric
 from tests.harness.waiting import PATIENCE_SECONDS, until
 
@@ -70,13 +70,13 @@ def numbers_while_disks_are_lost_and_replaced(world):
     equal(consistent(status)["full"], stripes, "full")
     equal((status["state"], status["objects"], status["bytes"], status["metadata_replicas"]), ("ok", 6, 6 * len(BODY), 3), "status")
 
-    shutil.rmtree(dirs[0])  # under the running server
+    erase(dirs[0])  # under the running server
     check(up)
     status = up.wait_status("one disk lost", lambda s: [d["state"] for d in s["disks"]].count("online") == 5)
     strength = consistent(status)
     equal((strength["full"], strength["missing_1"]), (0, stripes), "after one loss")
     equal(status["state"], "degraded", "state")
-    shutil.rmtree(dirs[3])
+    erase(dirs[3])
     check(up)
     status = up.wait_status("two disks lost", lambda s: [d["state"] for d in s["disks"]].count("online") == 4)
     strength = consistent(status)
@@ -194,7 +194,7 @@ def replace_refuses(world):
         code, _, err = up.cli("disk", "replace", *args)
         equal(code, 1, f"exit status of replace {args}: {err}")
         has(err, words, "message")
-    shutil.rmtree(dirs[1])
+    erase(dirs[1])
     up.wait_status("one lost", lambda s: [d["state"] for d in s["disks"]].count("online") == 3)
     full = world.dir("full")
     with open(os.path.join(full, "letter"), "w") as f:
@@ -288,7 +288,7 @@ def empty_directory_among_known_ones(world):
     up = world.up(dirs)
     fill(up)
     equal(up.stop(), 0, "exit status")
-    shutil.rmtree(dirs[2])
+    erase(dirs[2])
     os.mkdir(dirs[2])
     up = world.up(dirs)
     has(up.log, ["dir_empty", dirs[2], "cairn disk replace"], "log")
@@ -351,7 +351,7 @@ def a_directory_of_last_week(world):
     equal(up.s3().delete("bucket", "k0").status, 204, "delete")
     await_checks(f"127.0.0.1:{up.admin_port}", "cairn_disk_log_checks_total")
     equal(up.stop(signal.SIGKILL), -signal.SIGKILL, "exit status")
-    shutil.rmtree(dirs[0])
+    erase(dirs[0])
     os.rename(old, dirs[0])
     up = world.up(dirs)
     status = up.wait_status("noticed", lambda s: s["state"] != "ok")
@@ -403,7 +403,7 @@ def directories_that_join_become_metadata_mirrors(world):
     equal([m["state"] for m in status["mirrors"]], ["current"] * 3, f"mirrors: {status['mirrors']}")
     joined = {m["path"] for m in status["mirrors"]} - set(dirs[:2])
     equal(len(joined), 1, f"one that joined is a mirror: {status['mirrors']}")
-    shutil.rmtree(dirs[0])
+    erase(dirs[0])
     check(up)
     status = up.wait_status("the fourth stands in", lambda s: s["metadata_replicas_behind"] == 0 and
                             dirs[0] not in [m["path"] for m in s["mirrors"] if m["state"] == "current"])
