@@ -39,6 +39,7 @@ def has(text, words, what="text"):
 
 def erase(disk):
     """A running server may create a file in a folder that has just been emptied."""
+    true(os.path.isdir(disk), f"{disk} is not there to be deleted")
     until(f"{disk} is deleted", lambda: shutil.rmtree(disk, ignore_errors=True) or not os.path.exists(disk))
 
 

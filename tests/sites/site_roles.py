@@ -191,27 +191,18 @@ def a_returning_server_asks_before_its_first_write(world):
     equal([is_writable(first.ready()), is_writable(second), "site_replaced" in first.log()], [False, True, True])
 
 
-def first_answer_with(voter, cluster):
-    """The gateway waits only so long for a voter that is still starting."""
-    def write():
-        was_ready = voter.is_ready()
-        status = first_answer_to_a_write(cluster)
-        return status if was_ready or status != 503 else None
-    return until("the write is decided", write)
-
-
 def a_returning_cluster_asks_before_its_first_write(world):
     """The gateway keeps running, and its write waits for the voter."""
     cluster, other, _ = paired_cluster(world, "--fence")
     voter, gateway = cluster.voters[0], cluster.gateways[0]
     with frozen(other):
         voter.kill().start()
-        equal(first_answer_with(voter, cluster), 200, "a standby that does not answer")
+        equal(first_answer_to_a_write(cluster), 200, "a standby that does not answer")
     true(is_writable(gateway.ready()), "the gateway passes the health check")
     voter.kill()
     other.run("site", "promote")
     voter.start()
-    equal(first_answer_with(voter, cluster), 403)
+    equal(first_answer_to_a_write(cluster), 403)
     equal(is_writable(gateway.ready()), False)
 
 
