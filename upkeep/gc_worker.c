@@ -10,6 +10,8 @@
 #include "gateway/data/cluster_map_rewrite.h"
 #include "upkeep/free_round.h"
 
+#include <sys/param.h>
+
 #define PAGE_ITEMS        512
 #define IDLE_MS_DEFAULT   1000
 #define PAGE_ARENA_BYTES  (2u << 20)
@@ -33,6 +35,7 @@ struct gc_worker {
     uint64_t cursor;     /* seq from which the next page is asked */
     uint64_t stay_count; /* items before the cursor that may still be in the queue */
     unsigned passes;     /* since the cursor was at the front */
+    uint64_t untold_seq; /* packs from here on have not been reported as given up */
     uint64_t expand_seqs[PAGE_ITEMS];
     unsigned expand_at, expand_count;
     unsigned round_count, call_count, expansion_count; /* under way */
@@ -46,7 +49,6 @@ struct gc_round {
     uint32_t count;
     uint64_t seqs[PAGE_ITEMS];
     struct free_item items[PAGE_ITEMS];
-    bool is_given_up[PAGE_ITEMS]; /* a backup needs it */
 };
 
 struct gc_expansion {
@@ -87,15 +89,11 @@ static void on_freed(void *data)
 {
     struct gc_round *job = data;
     struct gc_worker *worker = job->worker;
-    uint32_t count = 0, given_up_count = 0;
+    uint32_t count = 0;
     for (uint32_t i = 0; i < job->count; i++) {
         if (free_round_freed(&job->round, &job->items[i])) {
             job->seqs[count++] = job->seqs[i];
-            given_up_count += job->is_given_up[i];
         }
-    }
-    if (given_up_count > 0 && worker->config.on_packs_given_up != NULL) {
-        worker->config.on_packs_given_up(given_up_count);
     }
     worker->call_count -= job->round.disks.count;
     worker->stay_count += job->count - count;
@@ -151,8 +149,15 @@ static void expansions_start(struct gc_worker *worker)
 
 /* ---- pages ---- */
 
-/* If full disks leave no room for a new pack like it, the old one must go. Otherwise deleting would never make room. */
-static bool is_kept_for_backup(const struct gc_worker *worker, const struct meta_gc_item *item)
+/* The last answer about room. Finding one can mean comparing all groups, so the packs of a page share it. */
+struct pack_room {
+    struct rewrite_wish wish;
+    bool is_lacking;
+};
+
+/* If full disks leave no room for a new pack like it, the old one must go. Otherwise deleting would never make room. An outage is no
+ * reason, because the room comes back with the disks, and the pack would not. */
+static bool is_kept_for_backup(const struct gc_worker *worker, const struct meta_gc_item *item, struct pack_room *room)
 {
     if (item->kind != META_GC_KEPT) {
         return false;
@@ -164,10 +169,13 @@ static bool is_kept_for_backup(const struct gc_worker *worker, const struct meta
                                        .m = pack->class_m,
                                        .width = (uint8_t)(pack->class_k + pack->class_m),
                                        .medium = cluster_map_group_medium(map, pack->group),
-                                       .stored_bytes = pack->stored_bytes,
-                                       .may_use_low_disks = true };
-    struct cluster_map_placement placement;
-    return cluster_map_place_move(map, &wish, &placement) != ERRC_NO_SPACE;
+                                       .may_use_low_disks = true,
+                                       .counts_absent_disks = true };
+    if (wish.k != room->wish.k || wish.m != room->wish.m || wish.medium != room->wish.medium) {
+        struct cluster_map_placement placement;
+        *room = (struct pack_room){ wish, cluster_map_place_move(map, &wish, &placement) == ERRC_NO_SPACE };
+    }
+    return !room->is_lacking;
 }
 
 static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page)
@@ -178,6 +186,8 @@ static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page
     job->worker = worker;
     free_round_begin(&job->round, worker->config.store, worker->config.executor);
     worker->expand_at = worker->expand_count = 0;
+    struct pack_room room = { .is_lacking = false };
+    uint32_t given_up_count = 0;
     for (uint32_t i = 0; i < page->count && i < PAGE_ITEMS; i++) {
         const struct meta_gc_item *item = &page->items[i];
         /* A read answered at the very index may have seen the state before the end of that entry. */
@@ -187,14 +197,22 @@ static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page
         }
         if (item->kind == 2) {
             worker->expand_seqs[worker->expand_count++] = item->seq;
-        } else if ((item->extent.was_moved_from && move_horizon <= item->index) || is_kept_for_backup(worker, item)) {
+        } else if ((item->extent.was_moved_from && move_horizon <= item->index) || is_kept_for_backup(worker, item, &room)) {
             worker->stay_count++; /* a restore would look for a live version there */
+            worker->untold_seq = MIN(worker->untold_seq, item->seq);
         } else {
             free_round_add(&job->round, &item->extent, UINT32_MAX, &job->items[job->count]);
-            job->is_given_up[job->count] = item->kind == META_GC_KEPT;
             job->seqs[job->count++] = item->seq;
+            if (item->kind == META_GC_KEPT && item->seq >= worker->untold_seq) {
+                worker->untold_seq = item->seq + 1;
+                given_up_count++;
+            }
         }
         worker->cursor = item->seq + 1;
+    }
+    /* This comes first, because a pack is lost with its first shards. The others may wait long for an offline disk. */
+    if (given_up_count > 0 && worker->config.on_packs_given_up != NULL) {
+        worker->config.on_packs_given_up(worker->config.given_up_data, given_up_count);
     }
     worker->round_count++;
     worker->call_count += job->round.disks.count;

@@ -11,6 +11,7 @@
 
 #define LOOK_MS       2000
 #define RETRY_FIRST_S 15
+#define EARLY_GAP_S   300 /* between early backups, because a full store may keep asking */
 #define NS_PER_S      UINT64_C(1000000000)
 
 struct remote_keeper {
@@ -18,6 +19,8 @@ struct remote_keeper {
     struct voter *voter;
     struct cluster_duty duty;
     atomic_bool stops;
+    _Atomic uint64_t request_count;
+    uint64_t served_count, early_ns; /* the requests that a backup has followed, and when the next may be served */
     uint64_t retry_s, retry_ns;
     pthread_mutex_t lock;
     struct remote_backup_status status; /* under the lock */
@@ -66,17 +69,30 @@ enum errc remote_keeper_schedule(struct remote_keeper *keeper, struct remote_sch
     return remote_schedule_put(keeper->process, &schedule, e);
 }
 
+void remote_keeper_request_backup(struct remote_keeper *keeper)
+{
+    if (keeper != NULL) {
+        atomic_fetch_add(&keeper->request_count, 1);
+    }
+}
+
 static bool is_due(const struct remote_keeper *keeper, const struct remote_schedule *schedule)
 {
-    const uint64_t now_ms = env_wall_ms(keeper->process->env);
-    return env_now_ns(keeper->process->env) >= keeper->retry_ns &&
-           (now_ms < schedule->moment_ms || now_ms >= schedule->moment_ms + schedule->every_s * 1000);
+    const uint64_t now_ms = env_wall_ms(keeper->process->env), now_ns = env_now_ns(keeper->process->env);
+    const bool is_requested = atomic_load(&keeper->request_count) != keeper->served_count && now_ns >= keeper->early_ns;
+    return now_ns >= keeper->retry_ns &&
+           (is_requested || now_ms < schedule->moment_ms || now_ms >= schedule->moment_ms + schedule->every_s * 1000);
 }
 
 static void backup_make(struct remote_keeper *keeper, struct remote_backup_status *status)
 {
     error_clear(&status->obstacle);
+    const uint64_t request_count = atomic_load(&keeper->request_count);
     const enum errc rc = remote_run(keeper->process, keeper->voter, &status->schedule, &keeper->stops, &status->obstacle);
+    if (rc == ERRC_OK && request_count != keeper->served_count) {
+        keeper->served_count = request_count;
+        keeper->early_ns = env_now_ns(keeper->process->env) + EARLY_GAP_S * NS_PER_S;
+    }
     keeper->retry_s = rc == ERRC_OK ? 0 : MIN(MAX(2 * keeper->retry_s, RETRY_FIRST_S), status->schedule.every_s);
     keeper->retry_ns = env_now_ns(keeper->process->env) + keeper->retry_s * NS_PER_S;
     if (rc != ERRC_OK && rc != ERRC_CANCELED) {

@@ -56,7 +56,7 @@ static bool draws_decide(struct search *search, struct map_view *view, struct ma
     if (grade == top_grade || search->terms->avoid_links == LINK_SLOW) { /* avoiding slow nodes is not worth a comparison */
         return true;
     }
-    if (class->group_count <= FEW_GROUPS_MAX) {
+    if (class->group_count <= FEW_GROUPS_MAX || search->terms->counts_absent_disks) { /* the weights leave absent disks out */
         return false;
     }
     if (search->terms->optional_bytes > 0) { /* the weights do not know its stricter limit, and it can try again */

@@ -107,7 +107,7 @@ struct group_choice {
 };
 MUST_CHECK enum errc cluster_map_choose(struct cluster_map *map, struct map_view *view, const struct offer_terms *terms,
                                         const struct group_wish *wish, struct group_choice *ret);
-/* cluster_map_place.c: cluster_map_place() with the given `avoid` and `optional_bytes`. It fills in the other terms. */
+/* cluster_map_place.c: cluster_map_place() with the given `avoid` and the terms of a rewrite. It fills in the others. */
 MUST_CHECK enum errc cluster_map_place_on_terms(struct cluster_map *map, const struct group_wish *wish, struct offer_terms terms,
                                                 struct cluster_map_placement *ret);
 

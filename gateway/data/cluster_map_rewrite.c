@@ -16,7 +16,8 @@ enum errc cluster_map_place_rewrite(struct cluster_map *map, const struct rewrit
     const struct group_wish group = { wish->id, wish->k, wish->m, wish->width, wish->medium };
     const struct offer_terms terms = { .avoid = wish->avoid,
                                        .avoid_count = wish->avoid_count,
-                                       .optional_bytes = wish->may_use_low_disks ? 0 : shard_bytes_of(wish->stored_bytes, wish->k) };
+                                       .optional_bytes = wish->may_use_low_disks ? 0 : shard_bytes_of(wish->stored_bytes, wish->k),
+                                       .counts_absent_disks = wish->counts_absent_disks };
     const enum errc rc = cluster_map_place_on_terms(map, &group, terms, ret);
     if (rc != ERRC_OK) {
         return rc;

@@ -16,6 +16,7 @@ struct rewrite_wish {
     unsigned avoid_count;
     uint64_t stored_bytes;
     bool may_use_low_disks; /* it is a repair, or frees more than it takes. Other work leaves DISK_LOW_PERCENT to clients */
+    bool counts_absent_disks; /* asks what would fit if all offline disks, and nodes in maintenance, were back. Never for a write */
 };
 
 /* The placement has all the parity that is asked for. Otherwise NO_SPACE if more room would help, or else UNAVAILABLE. */

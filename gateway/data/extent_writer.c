@@ -425,7 +425,15 @@ static enum errc placement_find(const struct extent_writer *writer, const struct
     if (!p->is_move) {
         return cluster_map_place(writer->store->map, writer->extent.id, p->k, p->m, p->width, p->medium, avoid, avoid_count, ret);
     }
-    const struct rewrite_wish wish = { writer->extent.id, p->k, p->m, p->width, p->medium, avoid, avoid_count, p->bytes, p->frees_space };
+    const struct rewrite_wish wish = { .id = writer->extent.id,
+                                       .k = p->k,
+                                       .m = p->m,
+                                       .width = p->width,
+                                       .medium = p->medium,
+                                       .avoid = avoid,
+                                       .avoid_count = avoid_count,
+                                       .stored_bytes = p->bytes,
+                                       .may_use_low_disks = p->frees_space };
     return cluster_map_place_move(writer->store->map, &wish, ret);
 }
 

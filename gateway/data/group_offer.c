@@ -35,14 +35,15 @@ struct group_offer group_offer_read(const struct offer_terms *terms, const struc
     for (positions &= UINT64_MAX >> (64 - group->disk_count); positions != 0; positions &= positions - 1) {
         const unsigned at = (unsigned)__builtin_ctzll(positions);
         const struct map_view_disk *disk = &terms->view->disks[group->disks[at]];
+        const bool belongs = terms->counts_absent_disks ? map_view_is_in_layout(disk) : cluster_map_disk_belongs(disk);
         /* The planner keeps a primary of another medium only if no disk can take over. */
-        if (!cluster_map_disk_belongs(disk) || (!map_view_is_primary(group, at) && !medium_fits(group->medium, disk->medium))) {
+        if (!belongs || (!map_view_is_primary(group, at) && !medium_fits(group->medium, disk->medium))) {
             continue;
         }
-        const bool answers = disk_health_is_readable(disk->health, terms->now_ns);
+        const bool answers = terms->counts_absent_disks || disk_health_is_readable(disk->health, terms->now_ns);
         if (is_full(terms, disk->health)) {
             offer.full |= (uint64_t)answers << at;
-        } else if (answers && !is_avoided(terms, disk)) {
+        } else if (terms->counts_absent_disks || (answers && !is_avoided(terms, disk))) {
             offer.usable |= UINT64_C(1) << at;
         } else {
             offer.away |= UINT64_C(1) << at;

@@ -20,6 +20,7 @@ struct offer_terms {
     struct durability_goal goal;
     uint8_t m; /* of the extent */
     uint64_t optional_bytes; /* of each shard of an optional rewrite, for which a disk is full once it is low on space; otherwise 0 */
+    bool counts_absent_disks; /* as in rewrite_wish */
 };
 
 /* Bits by position. */

@@ -273,11 +273,6 @@ static void groups_take(struct map_view *view, const struct meta_cluster_reply *
     qsort(view->groups_by_id, view->group_count, sizeof(*view->groups_by_id), index_compare);
 }
 
-static bool is_in_layout(const struct map_view_disk *disk)
-{
-    return disk->in_map && !disk->node_leaves && (disk->map_state == META_DISK_IN || disk->map_state == META_DISK_OUT);
-}
-
 static enum durability layout_judge(const struct map_view *view, const struct map_view_group *group)
 {
     if (group->class_k == 0) {
@@ -286,7 +281,7 @@ static enum durability layout_judge(const struct map_view *view, const struct ma
     struct spread_place *places = mem_alloc((view->disk_count + 1) * sizeof(*places));
     unsigned count = 0;
     for (unsigned i = 0; i < view->disk_count; i++) {
-        if (is_in_layout(&view->disks[i]) && medium_fits(group->medium, view->disks[i].medium)) {
+        if (map_view_is_in_layout(&view->disks[i]) && medium_fits(group->medium, view->disks[i].medium)) {
             places[count++] = view->disks[i].place;
         }
     }
@@ -301,7 +296,7 @@ static void pair_find(struct map_view *view)
     for (uint32_t i = 0; i < view->nodes.count && count <= 2; i++) {
         const struct view_node *node = id_table_at(&view->nodes, i);
         const struct map_view_disk *disk = map_view_first_of_node(view, node->id);
-        while (disk != NULL && !is_in_layout(disk)) {
+        while (disk != NULL && !map_view_is_in_layout(disk)) {
             disk = map_view_next_of_node(view, disk);
         }
         if (disk != NULL) {

@@ -112,4 +112,10 @@ static inline bool map_view_is_primary(const struct map_view_group *group, unsig
     return (group->primary >> position & 1) != 0;
 }
 
+/* It is meant to hold shards, although it may be offline or in maintenance now. */
+static inline bool map_view_is_in_layout(const struct map_view_disk *disk)
+{
+    return disk->in_map && !disk->node_leaves && (disk->map_state == META_DISK_IN || disk->map_state == META_DISK_OUT);
+}
+
 #endif

@@ -233,6 +233,63 @@ def deleting_small_objects_frees_some_full_disks(world):
     thin_out(server, keys)
 
 
+def on_six_small_disks(world):
+    """Returns a server, its disks that hold metadata, and the others."""
+    server = Single(world, "s", 6)
+    for disk in server.disks:
+        world.mount(disk, 200)
+    server.disks = [disk / "cairn" for disk in server.disks]  # A mount point cannot be renamed.
+    mirrors = {row["path"] for row in server.up().ask("status")["mirrors"]}
+    return server, [disk for disk in server.disks if str(disk) in mirrors], [disk for disk in server.disks if str(disk) not in mirrors]
+
+
+def fill(server, disks):
+    ballasts = [take_space(disk.parent, 1) for disk in disks]
+    until("the disks are full", lambda: sum(row["state"] == "full" for row in server.ask("status")["disks"]) == len(disks))
+    return ballasts
+
+
+def restore_after_an_outage(server, model, lost):
+    server.kill()
+    for path in lost:
+        path.rename(path.with_suffix(""))
+    for disk in server.disks:
+        (disk.parent / "ballast").unlink(missing_ok=True)
+        shutil.rmtree(disk / "metadata", ignore_errors=True)
+    restore(server)
+    model.restored(server.up("--recovery-file", server.home / "recovery.txt").ask("metadata", "salvage"))
+
+
+def an_outage_beside_a_full_disk_costs_no_kept_pack(world):
+    """The packer has no room now, but it has as soon as the two disks are back."""
+    server, _, (full, *absent) = on_six_small_disks(world)
+    model, survivor = with_an_emptied_pack(server)
+    fill(server, [full])
+    lost = [server.lose(disk) for disk in absent]
+    server.await_collector()
+    true("event=packs_given_up" not in server.log(), "the pack is kept")
+    restore_after_an_outage(server, model, lost)
+    survivor.check(server.s3())
+
+
+def a_backup_follows_a_pack_that_is_given_up(world):
+    """The shard on the offline disk cannot be freed, but the pack is lost all the same. A failed backup is tried again."""
+    server, mirrors, others = on_six_small_disks(world)
+    model, survivor = with_an_emptied_pack(server)
+    moment_ms = server.ask("status")["remote_backup"]["moment_ms"]
+    lost = [server.lose(mirrors[-1])]
+    world.vault.kill()
+    ballasts = fill(server, others)
+    until("the early backup has failed", lambda: problem(server))
+    for ballast in ballasts:  # The offline disk's copy of the metadata may have moved there, and a backup needs room beside it.
+        ballast.unlink()
+    world.vault.up()
+    until("there is a later backup", lambda: server.ask("status")["remote_backup"]["moment_ms"] > moment_ms)
+    equal(server.log().count("event=packs_given_up"), 1, "warnings")
+    restore_after_an_outage(server, model, lost)
+    survivor.check(server.s3())
+
+
 def old_backups_expire_while_clients_write(world):
     server = Single(world, "s", 1).up()
     model, vault = backed_up(server), world.vault.s3()
@@ -295,4 +352,5 @@ if __name__ == "__main__":
                                 problems_are_reported, a_cluster_restores_from_the_remote, a_failed_restore_removes_only_what_it_fetched,
                                 an_unpacked_object_survives_a_restore, a_repacked_object_releases_its_pack,
                                 a_kept_pack_blocks_no_drain_and_expires_with_its_backup, deleting_small_objects_frees_a_full_server,
-                                deleting_small_objects_frees_some_full_disks])
+                                deleting_small_objects_frees_some_full_disks, an_outage_beside_a_full_disk_costs_no_kept_pack,
+                                a_backup_follows_a_pack_that_is_given_up])

@@ -178,10 +178,12 @@ static void on_pack_overflow(void *data, bool overflows)
     voter_set_pack_overflow(((struct server *)data)->voter, overflows);
 }
 
-static void on_packs_given_up(uint32_t count)
+static void on_packs_given_up(void *data, uint32_t count)
 {
+    struct server_background *background = data;
     LOG_WARN(log_event("packs_given_up"), log_u64("extents", count),
-             log_text("note", "disks are full, so earlier backups may now lack small objects: run 'cairn recovery backup --now'"));
+             log_text("note", "disks are full, so earlier backups may now lack small objects. If a schedule is on, a new backup follows"));
+    remote_keeper_request_backup(background->remote_backup);
 }
 
 static bool collects_bundles(void *data)
@@ -223,9 +225,12 @@ static void workers_start(struct task *task)
     struct start_workers *start = container_of(task, struct start_workers, task);
     struct server_background *background = start->background;
     struct server *server = background->server;
-    const struct gc_worker_config gc = {
-        .store = &server->store, .executor = background->executor, .may = leads, .may_data = server, .on_packs_given_up = on_packs_given_up
-    };
+    const struct gc_worker_config gc = { .store = &server->store,
+                                         .executor = background->executor,
+                                         .may = leads,
+                                         .may_data = server,
+                                         .on_packs_given_up = on_packs_given_up,
+                                         .given_up_data = background };
     const struct repair_crew_config crew = { .self = server->node_id, .term = lease_term, .address = node_address, .data = background };
     const struct repair_worker_config repair = { .store = &server->store,
                                                  .executor = background->executor,

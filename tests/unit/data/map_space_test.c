@@ -252,6 +252,38 @@ static void optional_rewrites_leave_the_last_of_the_space(void **state)
     map_close();
 }
 
+static enum errc move_try(bool counts_absent_disks)
+{
+    const struct rewrite_wish wish = { .k = 2, .m = 1, .width = 3, .may_use_low_disks = true, .counts_absent_disks = counts_absent_disks };
+    struct cluster_map_placement placed;
+    ask();
+    return cluster_map_place_move(world.map, &wish, &placed);
+}
+
+static void absent_disks_can_count_as_room(void **state)
+{
+    (void)state;
+    map_open(two_groups, 2);
+    for (unsigned i = 0; i < DISKS; i++) {
+        disk_set(i, 100 * GB, 50 * GB);
+        world.nodes[i].entry.state = i < 5 ? DISK_FULL : DISK_ONLINE;
+    }
+    world.disks[6].state = world.disks[7].state = META_DISK_OUT;
+    struct meta_cluster_reply reply = {
+        .revision = 2, .disk_count = DISKS, .disks = world.disks, .group_count = 2, .groups = world.groups
+    };
+    cluster_map_install(world.map, &reply);
+    assert_int_equal(move_try(false), ERRC_NO_SPACE);
+    assert_int_equal(move_try(true), ERRC_OK);
+
+    world.disks[6].state = META_DISK_DRAINING;
+    world.disks[7].state = META_DISK_REMOVED;
+    reply.revision++;
+    cluster_map_install(world.map, &reply);
+    assert_int_equal(move_try(true), ERRC_NO_SPACE); /* those will not come back */
+    map_close();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -260,6 +292,7 @@ int main(void)
         cmocka_unit_test(who_is_asked_and_believed),
         cmocka_unit_test(disks_of_any_size_are_full_together),
         cmocka_unit_test(optional_rewrites_leave_the_last_of_the_space),
+        cmocka_unit_test(absent_disks_can_count_as_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
