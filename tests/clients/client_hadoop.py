@@ -11,7 +11,7 @@ from tests.harness.process import need, run as execute
 from tests.harness.sealed import KEY_BASE64, kms_key, stored_as
 
 TLS = True
-VERSION = "3.4.2"
+VERSION = "3.5.0"
 JARS = os.path.join(CACHE, f"hadoop-{VERSION}")
 BODY = random.Random(1).randbytes(11 << 20)  # three parts
 

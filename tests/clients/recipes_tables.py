@@ -3,9 +3,8 @@
 import os
 
 from tests.clients import client_duckdb
-from tests.harness import conda, iceberg, pypi
+from tests.harness import iceberg, pypi, spark as spark_client
 from tests.harness.counter import equal, true
-from tests.harness.process import need
 
 ROWS = 100_000
 CHDB = """
@@ -60,14 +59,13 @@ def pyiceberg(recipe):
 
 
 def spark(recipe):
-    need("java")
-    recipe.add_programs(conda.programs("pyspark"))
+    recipe.add_programs(spark_client.programs())
     (recipe.home / "jars").mkdir()
     for jar in iceberg.jars():
         (recipe.home / "jars" / os.path.basename(jar)).symlink_to(jar)
     recipe.make_bucket("lake")
     recipe.export_keys()
-    recipe.env.update(AWS_REGION="us-east-1", SPARK_LOCAL_IP="127.0.0.1")
+    recipe.env.update(spark_client.variables(), AWS_REGION="us-east-1")
     recipe.save_block("spark.conf")
     recipe.save_block("job.py")
     output = recipe.type(recipe.next_block(), timeout=600)

@@ -20,7 +20,7 @@ from tests.harness.ports import free_port
 from tests.harness.process import need
 from tests.harness.waiting import until
 
-KAFKA = "4.1.1"
+KAFKA = "4.4.0"
 PASSWORD = "a password, of the tests"
 
 

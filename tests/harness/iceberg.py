@@ -7,8 +7,8 @@ from tests.harness.counter import Skip
 from tests.harness.fetching import CACHE
 from tests.harness.process import need
 
-JARS = ("org.apache.iceberg:iceberg-spark-runtime-4.1_2.13:1.11.0", "org.apache.iceberg:iceberg-aws-bundle:1.11.0",
-        "org.xerial:sqlite-jdbc:3.46.1.3")
+JARS = ("org.apache.iceberg:iceberg-spark-runtime-4.1_2.13:1.12.0", "org.apache.iceberg:iceberg-aws-bundle:1.12.0",
+        "org.xerial:sqlite-jdbc:3.54.1.0")
 FETCH_SECONDS = 900
 
 

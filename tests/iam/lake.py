@@ -7,9 +7,8 @@ import json
 import os
 import subprocess
 
-from tests.harness import conda, iceberg  # isort: skip
+from tests.harness import iceberg, spark  # isort: skip
 from tests.harness.any_store import any_store
-from tests.harness.process import need
 from tests.harness.server_world import equal, has, run_cases, true
 from tests.iam.iam_world import ROOT_ACCOUNT, allow, policy, root_of
 
@@ -17,7 +16,7 @@ WRITER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "lake_writer.p
 WRITE_S = 900
 
 
-def writes(world, client, programs, classes=""):
+def writes(world, client, programs, classes="", variables=None):
     up = any_store(world)
     root = root_of(up)
     root.s3.create_bucket(Bucket="lake")
@@ -30,8 +29,8 @@ def writes(world, client, programs, classes=""):
     python, folder = os.path.join(programs, "python3"), world.dir("catalog")
     env = {"PATH": os.environ["PATH"], "HOME": folder, "AWS_ACCESS_KEY_ID": keys["AccessKeyId"],
            "AWS_SECRET_ACCESS_KEY": keys["SecretAccessKey"],
-           "AWS_SESSION_TOKEN": keys["SessionToken"], "AWS_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true", "PYSPARK_PYTHON": python,
-           "SPARK_LOCAL_IP": "127.0.0.1"}
+           "AWS_SESSION_TOKEN": keys["SessionToken"], "AWS_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true",
+           **(variables or {})}
     done = subprocess.run([python, WRITER, client, f"http://127.0.0.1:{up.port}", classes], env=env, cwd=folder, capture_output=True,
                           text=True, timeout=WRITE_S, check=False)
     equal(done.returncode, 0, done.stderr[-3000:])
@@ -47,8 +46,7 @@ def pyiceberg(world):
 
 
 def pyspark(world):
-    need("java")
-    writes(world, "pyspark", conda.programs("pyspark"), ":".join(iceberg.jars()))
+    writes(world, "pyspark", spark.programs(), ":".join(iceberg.jars()), spark.variables())
 
 
 if __name__ == "__main__":

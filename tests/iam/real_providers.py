@@ -25,7 +25,7 @@ from tests.iam.iam_world import allow, policy, verb
 from tests.iam.mock_issuer import CLIENT, MockIssuer
 from tests.kubernetes.control_plane import ControlPlane
 
-KEYCLOAK = "26.0.7"
+KEYCLOAK = "26.7.3"
 REALM = {
     "realm": "lake", "enabled": True, "groups": [{"name": "staff"}], "oauth2DevicePollingInterval": 1,
     "users": [{"username": "ann", "enabled": True, "firstName": "Ann", "lastName": "Test", "email": "ann@example.org", "groups": ["/staff"],
