@@ -20,8 +20,17 @@
 #define EXPANSIONS_MAX    64
 #define RETRIES_PER_PASS  1024 /* on average, of items that stayed in the queue */
 #define REWIND_PASSES_MAX 600
+#define PACK_CLASSES_MAX  16 /* any further ones share the last entry, which only repeats work and warnings */
 
 STATIC_ASSERT(PAGE_ITEMS <= NODE_FREE_MAX && PAGE_ITEMS <= GC_DONE_MAX, "a page is one round and one command");
+
+/* The packs that are kept for backups are given up by class. */
+struct pack_class {
+    uint8_t k, m, medium;
+    bool lacks_room;
+    uint64_t judged_page; /* judging can mean comparing all groups, so it is done once for a page */
+    uint64_t untold_seq;  /* its packs from here on have not been reported as given up */
+};
 
 struct gc_worker {
     struct gc_worker_config config;
@@ -35,7 +44,9 @@ struct gc_worker {
     uint64_t cursor;     /* seq from which the next page is asked */
     uint64_t stay_count; /* items before the cursor that may still be in the queue */
     unsigned passes;     /* since the cursor was at the front */
-    uint64_t untold_seq; /* packs from here on have not been reported as given up */
+    uint64_t page_count;
+    struct pack_class pack_classes[PACK_CLASSES_MAX];
+    unsigned pack_class_count;
     uint64_t expand_seqs[PAGE_ITEMS];
     unsigned expand_at, expand_count;
     unsigned round_count, call_count, expansion_count; /* under way */
@@ -149,33 +160,50 @@ static void expansions_start(struct gc_worker *worker)
 
 /* ---- pages ---- */
 
-/* The last answer about room. Finding one can mean comparing all groups, so the packs of a page share it. */
-struct pack_room {
-    struct rewrite_wish wish;
-    bool is_lacking;
-};
+static struct pack_class *pack_class_of(struct gc_worker *worker, const struct extent *pack)
+{
+    const uint8_t medium = cluster_map_group_medium(worker->config.store->map, pack->group);
+    for (unsigned i = 0; i < worker->pack_class_count; i++) {
+        struct pack_class *class = &worker->pack_classes[i];
+        if (class->k == pack->class_k && class->m == pack->class_m && class->medium == medium) {
+            return class;
+        }
+    }
+    worker->pack_class_count += worker->pack_class_count < PACK_CLASSES_MAX;
+    struct pack_class *class = &worker->pack_classes[worker->pack_class_count - 1];
+    *class = (struct pack_class){ .k = pack->class_k, .m = pack->class_m, .medium = medium };
+    return class;
+}
 
 /* If full disks leave no room for a new pack like it, the old one must go. Otherwise deleting would never make room. An outage is no
  * reason, because the room comes back with the disks, and the pack would not. */
-static bool is_kept_for_backup(const struct gc_worker *worker, const struct meta_gc_item *item, struct pack_room *room)
+static bool is_kept_for_backup(struct gc_worker *worker, const struct meta_gc_item *item, uint32_t *given_up_count)
 {
     if (item->kind != META_GC_KEPT) {
         return false;
     }
-    struct cluster_map *map = worker->config.store->map;
-    const struct extent *pack = &item->extent;
-    const struct rewrite_wish wish = { .id = pack->id,
-                                       .k = pack->class_k,
-                                       .m = pack->class_m,
-                                       .width = (uint8_t)(pack->class_k + pack->class_m),
-                                       .medium = cluster_map_group_medium(map, pack->group),
-                                       .may_use_low_disks = true,
-                                       .counts_absent_disks = true };
-    if (wish.k != room->wish.k || wish.m != room->wish.m || wish.medium != room->wish.medium) {
+    struct pack_class *class = pack_class_of(worker, &item->extent);
+    if (class->judged_page != worker->page_count) {
+        const struct rewrite_wish wish = { .id = item->extent.id,
+                                           .k = class->k,
+                                           .m = class->m,
+                                           .width = (uint8_t)(class->k + class->m),
+                                           .medium = class->medium,
+                                           .may_use_low_disks = true,
+                                           .counts_absent_disks = true };
         struct cluster_map_placement placement;
-        *room = (struct pack_room){ wish, cluster_map_place_move(map, &wish, &placement) == ERRC_NO_SPACE };
+        class->lacks_room = cluster_map_place_move(worker->config.store->map, &wish, &placement) == ERRC_NO_SPACE;
+        class->judged_page = worker->page_count;
     }
-    return !room->is_lacking;
+    if (!class->lacks_room) {
+        class->untold_seq = MIN(class->untold_seq, item->seq);
+        return true;
+    }
+    if (item->seq >= class->untold_seq) {
+        class->untold_seq = item->seq + 1;
+        ++*given_up_count;
+    }
+    return false;
 }
 
 static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page)
@@ -186,7 +214,7 @@ static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page
     job->worker = worker;
     free_round_begin(&job->round, worker->config.store, worker->config.executor);
     worker->expand_at = worker->expand_count = 0;
-    struct pack_room room = { .is_lacking = false };
+    worker->page_count++;
     uint32_t given_up_count = 0;
     for (uint32_t i = 0; i < page->count && i < PAGE_ITEMS; i++) {
         const struct meta_gc_item *item = &page->items[i];
@@ -197,16 +225,11 @@ static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page
         }
         if (item->kind == 2) {
             worker->expand_seqs[worker->expand_count++] = item->seq;
-        } else if ((item->extent.was_moved_from && move_horizon <= item->index) || is_kept_for_backup(worker, item, &room)) {
+        } else if ((item->extent.was_moved_from && move_horizon <= item->index) || is_kept_for_backup(worker, item, &given_up_count)) {
             worker->stay_count++; /* a restore would look for a live version there */
-            worker->untold_seq = MIN(worker->untold_seq, item->seq);
         } else {
             free_round_add(&job->round, &item->extent, UINT32_MAX, &job->items[job->count]);
             job->seqs[job->count++] = item->seq;
-            if (item->kind == META_GC_KEPT && item->seq >= worker->untold_seq) {
-                worker->untold_seq = item->seq + 1;
-                given_up_count++;
-            }
         }
         worker->cursor = item->seq + 1;
     }

@@ -11,16 +11,16 @@
 
 #define LOOK_MS       2000
 #define RETRY_FIRST_S 15
-#define EARLY_GAP_S   300 /* between early backups, because a full store may keep asking */
 #define NS_PER_S      UINT64_C(1000000000)
+/* An early backup waits for the packer, which needs the room that a checkpoint would take. This also spaces repeated requests. */
+#define EARLY_DELAY_MS 60000
 
 struct remote_keeper {
     struct service_context *process;
     struct voter *voter;
     struct cluster_duty duty;
     atomic_bool stops;
-    _Atomic uint64_t request_count;
-    uint64_t served_count, early_ns; /* the requests that a backup has followed, and when the next may be served */
+    atomic_bool has_request; /* for an early backup, which is not stored yet */
     uint64_t retry_s, retry_ns;
     pthread_mutex_t lock;
     struct remote_backup_status status; /* under the lock */
@@ -72,27 +72,41 @@ enum errc remote_keeper_schedule(struct remote_keeper *keeper, struct remote_sch
 void remote_keeper_request_backup(struct remote_keeper *keeper)
 {
     if (keeper != NULL) {
-        atomic_fetch_add(&keeper->request_count, 1);
+        atomic_store(&keeper->has_request, true);
     }
+}
+
+/* Another leader may have to make the backup. */
+static void request_store(struct remote_keeper *keeper, struct remote_schedule *schedule)
+{
+    if (!atomic_exchange(&keeper->has_request, false) || schedule->asked_ms != 0) {
+        return;
+    }
+    struct error e = ERROR_INIT;
+    schedule->asked_ms = env_wall_ms(keeper->process->env);
+    if (remote_schedule_put_progress(keeper->process, schedule, &e) != ERRC_OK) {
+        atomic_store(&keeper->has_request, true);
+    }
+}
+
+/* A clock that was set back ends the wait. */
+static bool has_passed(uint64_t since_ms, uint64_t wait_ms, uint64_t now_ms)
+{
+    return now_ms < since_ms || now_ms >= since_ms + wait_ms;
 }
 
 static bool is_due(const struct remote_keeper *keeper, const struct remote_schedule *schedule)
 {
-    const uint64_t now_ms = env_wall_ms(keeper->process->env), now_ns = env_now_ns(keeper->process->env);
-    const bool is_requested = atomic_load(&keeper->request_count) != keeper->served_count && now_ns >= keeper->early_ns;
-    return now_ns >= keeper->retry_ns &&
-           (is_requested || now_ms < schedule->moment_ms || now_ms >= schedule->moment_ms + schedule->every_s * 1000);
+    const uint64_t now_ms = env_wall_ms(keeper->process->env);
+    const bool is_early = schedule->asked_ms != 0 && has_passed(schedule->asked_ms, EARLY_DELAY_MS, now_ms);
+    return env_now_ns(keeper->process->env) >= keeper->retry_ns &&
+           (is_early || has_passed(schedule->moment_ms, schedule->every_s * 1000, now_ms));
 }
 
 static void backup_make(struct remote_keeper *keeper, struct remote_backup_status *status)
 {
     error_clear(&status->obstacle);
-    const uint64_t request_count = atomic_load(&keeper->request_count);
     const enum errc rc = remote_run(keeper->process, keeper->voter, &status->schedule, &keeper->stops, &status->obstacle);
-    if (rc == ERRC_OK && request_count != keeper->served_count) {
-        keeper->served_count = request_count;
-        keeper->early_ns = env_now_ns(keeper->process->env) + EARLY_GAP_S * NS_PER_S;
-    }
     keeper->retry_s = rc == ERRC_OK ? 0 : MIN(MAX(2 * keeper->retry_s, RETRY_FIRST_S), status->schedule.every_s);
     keeper->retry_ns = env_now_ns(keeper->process->env) + keeper->retry_s * NS_PER_S;
     if (rc != ERRC_OK && rc != ERRC_CANCELED) {
@@ -113,6 +127,9 @@ static void schedule_follow(struct remote_keeper *keeper)
         keeper->retry_s = keeper->retry_ns = 0;
     }
     const bool is_on = status.schedule.remote[0] != '\0';
+    if (is_on) {
+        request_store(keeper, &status.schedule);
+    }
     if (remote_schedule_is_paused(&status.schedule, keeper->voter)) {
         error_clear(&status.obstacle);
         (void)error_set(&status.obstacle, ERRC_CONFLICT,

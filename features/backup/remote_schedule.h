@@ -19,6 +19,7 @@ struct remote_schedule {
     /* The leader's. They are 0 after the schedule was set. */
     uint64_t run;       /* of the last backup that was begun */
     uint64_t moment_ms; /* of the last one that was completed */
+    uint64_t asked_ms;  /* when an early one was asked for; 0 once one is complete */
 };
 
 struct remote_schedule remote_schedule_parse(const json_t *json); /* only the operator's part */

@@ -273,19 +273,23 @@ def an_outage_beside_a_full_disk_costs_no_kept_pack(world):
 
 
 def a_backup_follows_a_pack_that_is_given_up(world):
-    """The shard on the offline disk cannot be freed, but the pack is lost all the same. A failed backup is tried again."""
+    """The shard on the offline disk cannot be freed, but the pack is lost all the same. A restart does not cancel the backup."""
     server, mirrors, others = on_six_small_disks(world)
     model, survivor = with_an_emptied_pack(server)
     moment_ms = server.ask("status")["remote_backup"]["moment_ms"]
     lost = [server.lose(mirrors[-1])]
+    until("the metadata has a new copy", lambda: "event=metadata_mirror_joined" in server.log())
     world.vault.kill()
     ballasts = fill(server, others)
     until("the early backup has failed", lambda: problem(server))
-    for ballast in ballasts:  # The offline disk's copy of the metadata may have moved there, and a backup needs room beside it.
+    equal(server.log().count("event=packs_given_up"), 1, "warnings")
+    server.kill()
+    for ballast in ballasts:
         ballast.unlink()
     world.vault.up()
-    until("there is a later backup", lambda: server.ask("status")["remote_backup"]["moment_ms"] > moment_ms)
-    equal(server.log().count("event=packs_given_up"), 1, "warnings")
+    server.up()
+    until("there is a later backup", lambda: (server.ask("status")["remote_backup"]["moment_ms"] or 0) > moment_ms)
+    equal(server.log().count("event=packs_given_up"), 1, "warnings after the restart")
     restore_after_an_outage(server, model, lost)
     survivor.check(server.s3())
 

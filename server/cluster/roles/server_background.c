@@ -182,7 +182,7 @@ static void on_packs_given_up(void *data, uint32_t count)
 {
     struct server_background *background = data;
     LOG_WARN(log_event("packs_given_up"), log_u64("extents", count),
-             log_text("note", "disks are full, so earlier backups may now lack small objects. If a schedule is on, a new backup follows"));
+             log_text("note", "disks are full, so earlier backups may now lack small objects. If a schedule is on, a new backup is due"));
     remote_keeper_request_backup(background->remote_backup);
 }
 
