@@ -6,6 +6,7 @@
 No image is pulled: Cairn's comes from `make image`, and the proxy's is made of this machine's HAProxy.
 """
 import concurrent.futures
+import contextlib
 import ctypes
 import os
 import random
@@ -14,6 +15,7 @@ import shutil
 import subprocess
 import tempfile
 import threading
+from collections.abc import Iterator
 from pathlib import Path
 
 from tests.harness.counter import Counter, equal, true
@@ -33,10 +35,12 @@ def prepare(engine: Engine) -> None:
     image = os.environ.get("CAIRN_IMAGE") or ROOT / run("tools/dev/dist/dist.py", "image", cwd=ROOT, timeout=BUILD_SECONDS).strip()
     engine.run("podman", "load", "--input", image)
     proxy, program = engine.folder / "proxy.tar", "/usr/sbin/haproxy"
-    run("tar", "--dereference", "-cf", proxy, program, *re.findall(r"/\S+", run("ldd", program)))
+    libraries = re.findall(r"/\S+", run("ldd", program))
+    run("tar", "--dereference", "-cf", proxy, program, *libraries)
+    folders = ":".join(sorted({os.path.dirname(path) for path in libraries}))  # A newer GCC keeps its own outside the default ones.
     [name] = re.findall(r"haproxy:\S+", engine.compose("config", "--images"))
-    engine.run("podman", "import", "--change=USER 99", f'--change=CMD ["{program}", "-W", "-db", "-f", "/usr/local/etc/haproxy"]',
-               proxy, name)
+    engine.run("podman", "import", "--change=USER 99", f"--change=ENV LD_LIBRARY_PATH={folders}",
+               f'--change=CMD ["{program}", "-W", "-db", "-f", "/usr/local/etc/haproxy"]', proxy, name)
 
 
 def wait_healthy(engine: Engine, *nodes: str) -> None:
@@ -44,10 +48,15 @@ def wait_healthy(engine: Engine, *nodes: str) -> None:
         check = ["podman", "healthcheck", "run", f"cairn-cluster-{node}-1"]
         until(lambda: engine.compose("logs", "--tail=10"),
               lambda check=check: subprocess.run(check, env=engine.environment, capture_output=True, check=False).returncode == 0)
+    engine.compose("exec", "-T", nodes[0], "cairn", "status", "--wait=3m", "--spread")
+
+
+@contextlib.contextmanager
+def logs_on_failure(engine: Engine) -> Iterator[None]:
     try:
-        engine.compose("exec", "-T", nodes[0], "cairn", "status", "--wait=3m", "--spread")
+        yield
     except AssertionError:
-        print(engine.compose("logs", "--tail=40"), flush=True)
+        print(engine.compose("ps", "--all"), engine.compose("logs", "--tail=40"), flush=True)
         raise
 
 
@@ -88,7 +97,7 @@ def serves_through_restarts(engine: Engine) -> None:
     need_privileges()
     prepare(engine)
     keys = ":".join(KEYS)
-    with engine.serving():
+    with engine.serving(), logs_on_failure(engine):
         engine.compose("up", "--detach")
         wait_healthy(engine, *NODES)
         engine.s3(keys, "bucket", "-X", "PUT", "--retry", "5")
