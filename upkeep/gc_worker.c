@@ -199,6 +199,9 @@ static bool is_kept_for_backup(struct gc_worker *worker, const struct meta_gc_it
         class->untold_seq = MIN(class->untold_seq, item->seq);
         return true;
     }
+    if (worker->config.may_give_up_pack != NULL && !worker->config.may_give_up_pack(worker->config.given_up_data, item->index)) {
+        return true;
+    }
     if (item->seq >= class->untold_seq) {
         class->untold_seq = item->seq + 1;
         ++*given_up_count;

@@ -20,7 +20,8 @@ struct remote_keeper {
     struct voter *voter;
     struct cluster_duty duty;
     atomic_bool stops;
-    atomic_bool has_request; /* for an early backup, which is not stored yet */
+    _Atomic uint64_t requested_index; /* an early backup must contain this entry of the log */
+    _Atomic uint64_t promised_index;  /* the request up to here is stored, or has been served */
     uint64_t retry_s, retry_ns;
     pthread_mutex_t lock;
     struct remote_backup_status status; /* under the lock */
@@ -69,24 +70,29 @@ enum errc remote_keeper_schedule(struct remote_keeper *keeper, struct remote_sch
     return remote_schedule_put(keeper->process, &schedule, e);
 }
 
-void remote_keeper_request_backup(struct remote_keeper *keeper)
+bool remote_keeper_request_backup(struct remote_keeper *keeper, uint64_t index)
 {
-    if (keeper != NULL) {
-        atomic_store(&keeper->has_request, true);
+    if (keeper == NULL || index <= atomic_load(&keeper->promised_index)) {
+        return true;
     }
+    atomic_store(&keeper->requested_index, MAX(index, atomic_load(&keeper->requested_index)));
+    return false;
 }
 
-/* Another leader may have to make the backup. */
-static void request_store(struct remote_keeper *keeper, struct remote_schedule *schedule)
+/* Another leader may have to make the backup. This runs only between backups, so the one that clears asked_ms has begun after it. */
+static void request_store(struct remote_keeper *keeper, struct remote_schedule *schedule, uint64_t index)
 {
-    if (!atomic_exchange(&keeper->has_request, false) || schedule->asked_ms != 0) {
+    if (index == atomic_load(&keeper->promised_index)) {
         return;
     }
-    struct error e = ERROR_INIT;
-    schedule->asked_ms = env_wall_ms(keeper->process->env);
-    if (remote_schedule_put_progress(keeper->process, schedule, &e) != ERRC_OK) {
-        atomic_store(&keeper->has_request, true);
+    if (schedule->remote[0] != '\0' && schedule->asked_ms == 0) {
+        struct error e = ERROR_INIT;
+        schedule->asked_ms = env_wall_ms(keeper->process->env);
+        if (remote_schedule_put_progress(keeper->process, schedule, &e) != ERRC_OK) {
+            return;
+        }
     }
+    atomic_store(&keeper->promised_index, index);
 }
 
 /* A clock that was set back ends the wait. */
@@ -119,6 +125,7 @@ static void schedule_follow(struct remote_keeper *keeper)
     struct remote_backup_status status = remote_keeper_status(keeper);
     struct error e = ERROR_INIT;
     const uint64_t known_ms = status.schedule.set_ms;
+    const uint64_t requested_index = atomic_load(&keeper->requested_index); /* first, so that the schedule is at least as new */
     if (remote_schedule_get(keeper->process, &status.schedule, &e) != ERRC_OK) {
         return;
     }
@@ -127,9 +134,7 @@ static void schedule_follow(struct remote_keeper *keeper)
         keeper->retry_s = keeper->retry_ns = 0;
     }
     const bool is_on = status.schedule.remote[0] != '\0';
-    if (is_on) {
-        request_store(keeper, &status.schedule);
-    }
+    request_store(keeper, &status.schedule, requested_index);
     if (remote_schedule_is_paused(&status.schedule, keeper->voter)) {
         error_clear(&status.obstacle);
         (void)error_set(&status.obstacle, ERRC_CONFLICT,

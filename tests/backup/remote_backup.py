@@ -294,6 +294,23 @@ def a_backup_follows_a_pack_that_is_given_up(world):
     survivor.check(server.s3())
 
 
+def a_crash_while_a_pack_is_given_up_cancels_no_backup(world):
+    """The freed pack leaves the collector's queue, so nothing would ask for the backup again."""
+    server, _, others = on_six_small_disks(world)
+    model, survivor = with_an_emptied_pack(server)
+    moment_ms = server.ask("status")["remote_backup"]["moment_ms"]
+    ballasts = [take_space(disk.parent, 1) for disk in others]
+    until("the pack is given up", lambda: "event=packs_given_up" in server.log())
+    until("it has left the queue", lambda: server.ask("status")["gc_items"] == 0)
+    server.kill()
+    for ballast in ballasts:
+        ballast.unlink()
+    server.up()
+    until("there is a later backup", lambda: (server.ask("status")["remote_backup"]["moment_ms"] or 0) > moment_ms)
+    restore_after_an_outage(server, model, [])
+    survivor.check(server.s3())
+
+
 def old_backups_expire_while_clients_write(world):
     server = Single(world, "s", 1).up()
     model, vault = backed_up(server), world.vault.s3()
@@ -357,4 +374,4 @@ if __name__ == "__main__":
                                 an_unpacked_object_survives_a_restore, a_repacked_object_releases_its_pack,
                                 a_kept_pack_blocks_no_drain_and_expires_with_its_backup, deleting_small_objects_frees_a_full_server,
                                 deleting_small_objects_frees_some_full_disks, an_outage_beside_a_full_disk_costs_no_kept_pack,
-                                a_backup_follows_a_pack_that_is_given_up])
+                                a_backup_follows_a_pack_that_is_given_up, a_crash_while_a_pack_is_given_up_cancels_no_backup])

@@ -178,12 +178,16 @@ static void on_pack_overflow(void *data, bool overflows)
     voter_set_pack_overflow(((struct server *)data)->voter, overflows);
 }
 
+static bool may_give_up_pack(void *data, uint64_t index)
+{
+    return remote_keeper_request_backup(((struct server_background *)data)->remote_backup, index);
+}
+
 static void on_packs_given_up(void *data, uint32_t count)
 {
-    struct server_background *background = data;
+    (void)data;
     LOG_WARN(log_event("packs_given_up"), log_u64("extents", count),
              log_text("note", "disks are full, so earlier backups may now lack small objects. If a schedule is on, a new backup is due"));
-    remote_keeper_request_backup(background->remote_backup);
 }
 
 static bool collects_bundles(void *data)
@@ -229,6 +233,7 @@ static void workers_start(struct task *task)
                                          .executor = background->executor,
                                          .may = leads,
                                          .may_data = server,
+                                         .may_give_up_pack = may_give_up_pack,
                                          .on_packs_given_up = on_packs_given_up,
                                          .given_up_data = background };
     const struct repair_crew_config crew = { .self = server->node_id, .term = lease_term, .address = node_address, .data = background };
