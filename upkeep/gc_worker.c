@@ -2,6 +2,10 @@
  *   a pass:  a page of the queue -> the next page ... -> all jobs have ended -> rest
  *   a page's extents are one job:  FREEING (one call a disk) -> REPORTING (GC_DONE)
  *   each item of kind 2 is one:    EXPANDING, step by step
+ *
+ * A pack that remote backups need is given up in these steps. A crash after them leaves:
+ *   1 store a request for an early backup    one backup more
+ *   2 free its shards, in a later pass       backups that lack small objects, until the early one is made
  */
 #include "upkeep/gc_worker.h"
 
@@ -10,6 +14,7 @@
 #include "gateway/data/cluster_map_rewrite.h"
 #include "upkeep/free_round.h"
 
+#include <inttypes.h>
 #include <sys/param.h>
 
 #define PAGE_ITEMS        512
@@ -47,6 +52,9 @@ struct gc_worker {
     uint64_t page_count;
     struct pack_class pack_classes[PACK_CLASSES_MAX];
     unsigned pack_class_count;
+    /* An early backup for the packs of the log's entries up to this index is wanted, is being requested, and has been requested. */
+    uint64_t wanted_index, proposed_index, requested_index;
+    struct meta_op request_op;
     uint64_t expand_seqs[PAGE_ITEMS];
     unsigned expand_at, expand_count;
     unsigned round_count, call_count, expansion_count; /* under way */
@@ -158,6 +166,35 @@ static void expansions_start(struct gc_worker *worker)
     }
 }
 
+/* ---- requesting a backup ---- */
+
+static void on_backup_requested(struct meta_op *op)
+{
+    struct gc_worker *worker = op->data;
+    if (op->status == ERRC_OK && op->result.outcome == META_OK) {
+        worker->requested_index = worker->proposed_index;
+    }
+    meta_op_release(op);
+    worker->proposed_index = 0;
+    worker->round_count--;
+    wake(worker);
+}
+
+static void backup_request(struct gc_worker *worker)
+{
+    if (worker->proposed_index != 0 || worker->wanted_index == worker->requested_index) {
+        return;
+    }
+    char *value = mem_format("{\"asked_ms\":%" PRIu64 "}", env_wall_ms(worker->config.store->env));
+    const struct meta_command command = { .type = META_CMD_SETTING_PUT,
+                                          .setting_put = { slice_str(META_SETTING_BACKUP_REQUEST), slice_str(value) } };
+    worker->proposed_index = worker->wanted_index;
+    worker->round_count++;
+    meta_op_init(&worker->request_op, worker->config.executor, NULL, on_backup_requested, worker);
+    meta_propose(worker->config.store->meta, &worker->request_op, &command);
+    mem_free(value);
+}
+
 /* ---- pages ---- */
 
 static struct pack_class *pack_class_of(struct gc_worker *worker, const struct extent *pack)
@@ -199,7 +236,8 @@ static bool is_kept_for_backup(struct gc_worker *worker, const struct meta_gc_it
         class->untold_seq = MIN(class->untold_seq, item->seq);
         return true;
     }
-    if (worker->config.may_give_up_pack != NULL && !worker->config.may_give_up_pack(worker->config.given_up_data, item->index)) {
+    if (item->index > worker->requested_index) {
+        worker->wanted_index = MAX(worker->wanted_index, item->index);
         return true;
     }
     if (item->seq >= class->untold_seq) {
@@ -236,9 +274,10 @@ static void page_take(struct gc_worker *worker, const struct meta_gc_reply *page
         }
         worker->cursor = item->seq + 1;
     }
+    backup_request(worker);
     /* This comes first, because a pack is lost with its first shards. The others may wait long for an offline disk. */
     if (given_up_count > 0 && worker->config.on_packs_given_up != NULL) {
-        worker->config.on_packs_given_up(worker->config.given_up_data, given_up_count);
+        worker->config.on_packs_given_up(given_up_count);
     }
     worker->round_count++;
     worker->call_count += job->round.disks.count;

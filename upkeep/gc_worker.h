@@ -18,10 +18,7 @@ struct gc_worker_config {
     struct executor *executor;
     bool (*may)(void *data); /* asked before each page: false: not this process's to do now. NULL: always */
     void *may_data;
-    /* Full disks force it to free packs that a backup needs. It asks with each item's index until the answer is true. Both may be NULL. */
-    bool (*may_give_up_pack)(void *data, uint64_t index);
-    void (*on_packs_given_up)(void *data, uint32_t count);
-    void *given_up_data;
+    void (*on_packs_given_up)(uint32_t count); /* full disks force it to free packs that a backup needs; may be NULL */
     uint32_t idle_ms;              /* between passes when there is nothing to do; 0: 1000 */
 };
 

@@ -835,6 +835,8 @@ struct meta_site_put {
 #define META_SETTING_RATE_WANTS "rate-wants/"
 #define META_SETTING_DISK_LOGS  "disk_logs/"
 #define META_SETTING_BLOCKS "public-access-block/" /* and an account's canonical id */
+/* The collector's request for an early remote backup (docs/formats/backup.md). */
+#define META_SETTING_BACKUP_REQUEST "backup-request"
 /* The default of buckets without META_DOC_COMPRESSION, from level 12 on. Putting it updates their records in the same command. */
 #define META_SETTING_COMPRESSION "compression"
 #define META_SETTING_DURABILITY_RULE "durability-rule"

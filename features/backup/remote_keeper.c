@@ -13,15 +13,14 @@
 #define RETRY_FIRST_S 15
 #define NS_PER_S      UINT64_C(1000000000)
 /* An early backup waits for the packer, which needs the room that a checkpoint would take. This also spaces repeated requests. */
-#define EARLY_DELAY_MS 60000
+#define EARLY_DELAY_S 60
 
 struct remote_keeper {
     struct service_context *process;
     struct voter *voter;
     struct cluster_duty duty;
     atomic_bool stops;
-    _Atomic uint64_t requested_index; /* an early backup must contain this entry of the log */
-    _Atomic uint64_t promised_index;  /* the request up to here is stored, or has been served */
+    uint64_t early_ns; /* when the requested early backup is due; 0: no request is known */
     uint64_t retry_s, retry_ns;
     pthread_mutex_t lock;
     struct remote_backup_status status; /* under the lock */
@@ -70,43 +69,21 @@ enum errc remote_keeper_schedule(struct remote_keeper *keeper, struct remote_sch
     return remote_schedule_put(keeper->process, &schedule, e);
 }
 
-bool remote_keeper_request_backup(struct remote_keeper *keeper, uint64_t index)
+static void request_follow(struct remote_keeper *keeper, const struct remote_schedule *schedule)
 {
-    if (keeper == NULL || index <= atomic_load(&keeper->promised_index)) {
-        return true;
+    if (schedule->asked_ms == schedule->served_ms) {
+        keeper->early_ns = 0;
+    } else if (keeper->early_ns == 0) {
+        keeper->early_ns = env_now_ns(keeper->process->env) + EARLY_DELAY_S * NS_PER_S;
     }
-    atomic_store(&keeper->requested_index, MAX(index, atomic_load(&keeper->requested_index)));
-    return false;
-}
-
-/* Another leader may have to make the backup. This runs only between backups, so the one that clears asked_ms has begun after it. */
-static void request_store(struct remote_keeper *keeper, struct remote_schedule *schedule, uint64_t index)
-{
-    if (index == atomic_load(&keeper->promised_index)) {
-        return;
-    }
-    if (schedule->remote[0] != '\0' && schedule->asked_ms == 0) {
-        struct error e = ERROR_INIT;
-        schedule->asked_ms = env_wall_ms(keeper->process->env);
-        if (remote_schedule_put_progress(keeper->process, schedule, &e) != ERRC_OK) {
-            return;
-        }
-    }
-    atomic_store(&keeper->promised_index, index);
-}
-
-/* A clock that was set back ends the wait. */
-static bool has_passed(uint64_t since_ms, uint64_t wait_ms, uint64_t now_ms)
-{
-    return now_ms < since_ms || now_ms >= since_ms + wait_ms;
 }
 
 static bool is_due(const struct remote_keeper *keeper, const struct remote_schedule *schedule)
 {
-    const uint64_t now_ms = env_wall_ms(keeper->process->env);
-    const bool is_early = schedule->asked_ms != 0 && has_passed(schedule->asked_ms, EARLY_DELAY_MS, now_ms);
-    return env_now_ns(keeper->process->env) >= keeper->retry_ns &&
-           (is_early || has_passed(schedule->moment_ms, schedule->every_s * 1000, now_ms));
+    const uint64_t now_ms = env_wall_ms(keeper->process->env), now_ns = env_now_ns(keeper->process->env);
+    const bool is_early = keeper->early_ns != 0 && now_ns >= keeper->early_ns;
+    return now_ns >= keeper->retry_ns &&
+           (is_early || now_ms < schedule->moment_ms || now_ms >= schedule->moment_ms + schedule->every_s * 1000);
 }
 
 static void backup_make(struct remote_keeper *keeper, struct remote_backup_status *status)
@@ -125,7 +102,6 @@ static void schedule_follow(struct remote_keeper *keeper)
     struct remote_backup_status status = remote_keeper_status(keeper);
     struct error e = ERROR_INIT;
     const uint64_t known_ms = status.schedule.set_ms;
-    const uint64_t requested_index = atomic_load(&keeper->requested_index); /* first, so that the schedule is at least as new */
     if (remote_schedule_get(keeper->process, &status.schedule, &e) != ERRC_OK) {
         return;
     }
@@ -134,7 +110,7 @@ static void schedule_follow(struct remote_keeper *keeper)
         keeper->retry_s = keeper->retry_ns = 0;
     }
     const bool is_on = status.schedule.remote[0] != '\0';
-    request_store(keeper, &status.schedule, requested_index);
+    request_follow(keeper, &status.schedule);
     if (remote_schedule_is_paused(&status.schedule, keeper->voter)) {
         error_clear(&status.obstacle);
         (void)error_set(&status.obstacle, ERRC_CONFLICT,
@@ -142,6 +118,7 @@ static void schedule_follow(struct remote_keeper *keeper)
     } else if (is_on && is_due(keeper, &status.schedule)) {
         status_set(keeper, &status);
         backup_make(keeper, &status);
+        request_follow(keeper, &status.schedule); /* a request that came meanwhile gets its own delay */
     }
     status_set(keeper, &status);
 }

@@ -13,12 +13,9 @@ struct remote_backup_status {
 };
 
 struct remote_keeper *remote_keeper_start(struct service_context *process, struct voter *voter);
-/* These three accept NULL. */
+/* These two accept NULL. */
 void remote_keeper_stop(struct remote_keeper *keeper);
 struct remote_backup_status remote_keeper_status(struct remote_keeper *keeper);
-/* Asks for an early backup, because those from before this index of the log will become incomplete. It does not block, and returns false
- * until the request would survive a crash or no schedule is found. Any one thread may call it. */
-MUST_CHECK bool remote_keeper_request_backup(struct remote_keeper *keeper, uint64_t index);
 /* Stamps and stores a schedule, whose first backup is due at once. Blocks. */
 MUST_CHECK enum errc remote_keeper_schedule(struct remote_keeper *keeper, struct remote_schedule schedule, struct error *e);
 bool remote_schedule_is_paused(const struct remote_schedule *schedule, struct voter *voter); /* by a restore */

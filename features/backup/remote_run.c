@@ -150,7 +150,7 @@ static enum errc run_confirm(struct run *run, struct error *e)
         return error_set(e, ERRC_CONFLICT, "the remote does not list the new backup as its latest complete one");
     }
     run->schedule->moment_ms = run->upload.catalog.checkpoint.wall_ms;
-    run->schedule->asked_ms = 0;
+    run->schedule->served_ms = run->schedule->asked_ms;
     return remote_schedule_put_progress(run->process, run->schedule, e);
 }
 

@@ -36,8 +36,10 @@ enum errc remote_schedule_get(struct service_context *process, struct remote_sch
     if (number_get(progress, "set_ms") == ret->set_ms) {
         ret->run = number_get(progress, "run");
         ret->moment_ms = number_get(progress, "moment_ms");
-        ret->asked_ms = number_get(progress, "asked_ms");
+        ret->served_ms = number_get(progress, "served_ms");
     }
+    json_auto_t *request = progress != NULL ? json_setting_get(process, META_SETTING_BACKUP_REQUEST, e) : NULL;
+    ret->asked_ms = number_get(request, "asked_ms");
     return e->code;
 }
 
@@ -52,6 +54,6 @@ enum errc remote_schedule_put(struct service_context *process, const struct remo
 enum errc remote_schedule_put_progress(struct service_context *process, const struct remote_schedule *schedule, struct error *e)
 {
     json_t *json = json_pack("{s:I,s:I,s:I,s:I}", "set_ms", (json_int_t)schedule->set_ms, "run", (json_int_t)schedule->run, "moment_ms",
-                             (json_int_t)schedule->moment_ms, "asked_ms", (json_int_t)schedule->asked_ms);
+                             (json_int_t)schedule->moment_ms, "served_ms", (json_int_t)schedule->served_ms);
     return json_setting_put(process, PROGRESS_SETTING, json, e);
 }

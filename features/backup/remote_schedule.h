@@ -19,7 +19,9 @@ struct remote_schedule {
     /* The leader's. They are 0 after the schedule was set. */
     uint64_t run;       /* of the last backup that was begun */
     uint64_t moment_ms; /* of the last one that was completed */
-    uint64_t asked_ms;  /* when an early one was asked for; 0 once one is complete */
+    uint64_t served_ms; /* the asked_ms that was read before that one began */
+    /* The collector's. An early backup is due while it differs from served_ms. */
+    uint64_t asked_ms;
 };
 
 struct remote_schedule remote_schedule_parse(const json_t *json); /* only the operator's part */

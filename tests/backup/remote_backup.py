@@ -1,12 +1,16 @@
 #!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """Scheduled, encrypted metadata backups at a remote, and restores from them."""
+import concurrent.futures
 import itertools
 import json
 import random
 import shutil
+import signal
 import time
+from pathlib import Path
 
 from tests.harness.counter import equal, true
+from tests.harness.process import freeze
 from tests.harness.store_client import read_metric
 from tests.harness.waiting import until
 from tests.recovery.model import Model
@@ -311,6 +315,30 @@ def a_crash_while_a_pack_is_given_up_cancels_no_backup(world):
     survivor.check(server.s3())
 
 
+def has_unread_request(store):
+    port = int(store.endpoint().rpartition(":")[2])
+    rows = map(str.split, Path("/proc/net/tcp").read_text().splitlines()[1:])
+    return any(local.endswith(f":{port:04X}") and int(queues.partition(":")[2], 16) > 0 for _, local, _, _, queues, *_ in rows)
+
+
+def a_running_backup_neither_delays_freeing_nor_replaces_the_early_one(world):
+    """It might have begun before the pack was emptied."""
+    server, _, others = on_six_small_disks(world)
+    with_an_emptied_pack(server)
+    server.add_remote("vault", world.vault, "timeout=600", "--replace")
+    freeze(world.vault.child.pid)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        try:
+            running = pool.submit(server.run, "recovery", "backup", "--now")
+            until("the backup has begun", lambda: has_unread_request(world.vault))
+            fill(server, others)
+            until("the pack is freed", lambda: server.ask("status")["gc_items"] == 0)
+        finally:
+            world.vault.child.send_signal(signal.SIGCONT)
+        running.result()
+    until("the early backup follows", lambda: len(backup_names(world)) == 3)
+
+
 def old_backups_expire_while_clients_write(world):
     server = Single(world, "s", 1).up()
     model, vault = backed_up(server), world.vault.s3()
@@ -374,4 +402,5 @@ if __name__ == "__main__":
                                 an_unpacked_object_survives_a_restore, a_repacked_object_releases_its_pack,
                                 a_kept_pack_blocks_no_drain_and_expires_with_its_backup, deleting_small_objects_frees_a_full_server,
                                 deleting_small_objects_frees_some_full_disks, an_outage_beside_a_full_disk_costs_no_kept_pack,
-                                a_backup_follows_a_pack_that_is_given_up, a_crash_while_a_pack_is_given_up_cancels_no_backup])
+                                a_backup_follows_a_pack_that_is_given_up, a_crash_while_a_pack_is_given_up_cancels_no_backup,
+                                a_running_backup_neither_delays_freeing_nor_replaces_the_early_one])

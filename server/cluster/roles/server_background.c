@@ -178,14 +178,8 @@ static void on_pack_overflow(void *data, bool overflows)
     voter_set_pack_overflow(((struct server *)data)->voter, overflows);
 }
 
-static bool may_give_up_pack(void *data, uint64_t index)
+static void on_packs_given_up(uint32_t count)
 {
-    return remote_keeper_request_backup(((struct server_background *)data)->remote_backup, index);
-}
-
-static void on_packs_given_up(void *data, uint32_t count)
-{
-    (void)data;
     LOG_WARN(log_event("packs_given_up"), log_u64("extents", count),
              log_text("note", "disks are full, so earlier backups may now lack small objects. If a schedule is on, a new backup is due"));
 }
@@ -229,13 +223,9 @@ static void workers_start(struct task *task)
     struct start_workers *start = container_of(task, struct start_workers, task);
     struct server_background *background = start->background;
     struct server *server = background->server;
-    const struct gc_worker_config gc = { .store = &server->store,
-                                         .executor = background->executor,
-                                         .may = leads,
-                                         .may_data = server,
-                                         .may_give_up_pack = may_give_up_pack,
-                                         .on_packs_given_up = on_packs_given_up,
-                                         .given_up_data = background };
+    const struct gc_worker_config gc = {
+        .store = &server->store, .executor = background->executor, .may = leads, .may_data = server, .on_packs_given_up = on_packs_given_up
+    };
     const struct repair_crew_config crew = { .self = server->node_id, .term = lease_term, .address = node_address, .data = background };
     const struct repair_worker_config repair = { .store = &server->store,
                                                  .executor = background->executor,
