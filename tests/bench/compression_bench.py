@@ -1,4 +1,4 @@
-#!/usr/bin/env -S PYTHONPATH=. python3 -B
+#!/usr/bin/env -S PYTHONPATH=. tools/dev/python
 """What compression saves and costs, beside MinIO and `zstd -1`: the section "Compression" of the summary report.
 
 The exit status is 1 if a goal is missed.

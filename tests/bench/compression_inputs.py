@@ -33,7 +33,7 @@ def json_documents() -> bytes:
     """botocore's descriptions of the AWS services."""
     botocore = importlib.util.find_spec("botocore")
     if botocore is None or botocore.origin is None:
-        raise SystemExit("the benchmark needs python3-botocore")
+        raise SystemExit("the benchmark needs botocore: run it with tools/dev/python")
     return joined(Path(botocore.origin).parent, "*.json*")
 
 
