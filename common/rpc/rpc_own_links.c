@@ -16,6 +16,7 @@ struct own_peer {
     unsigned move_count;       /* of the family, when the client got its address */
     unsigned call_count;       /* since counted_ns */
     uint64_t counted_ns;
+    uint64_t took_over_ns;     /* when its long call last followed another loop's; 0: never */
     uint64_t crowded_until_ns; /* other loops make long calls to it too */
 };
 
@@ -116,12 +117,16 @@ static bool member_is_ready(struct own_peer *peer, struct client_family *family,
     return peer->client != NULL && client_is_connected(peer->client, is_busy);
 }
 
-/* A lone transfer is faster with a second thread for the encryption. When several loops transfer, that thread would limit them all. */
+/* A lone transfer is faster with a second thread for the encryption. When several loops transfer, that thread would limit them all.
+ * Taking over once only shows that another transfer came before, and over a distance, cold connections would slow this one. */
 static bool long_calls_crowd(struct own_peer *peer, struct client_family *family, uint64_t now_ns)
 {
     const void *previous = atomic_exchange(&family->long_caller, own_links);
     if (previous != own_links && previous != NULL) {
-        peer->crowded_until_ns = now_ns + SECOND_NS;
+        if (peer->took_over_ns != 0 && now_ns - peer->took_over_ns < SECOND_NS) {
+            peer->crowded_until_ns = now_ns + SECOND_NS;
+        }
+        peer->took_over_ns = now_ns;
     }
     return now_ns < peer->crowded_until_ns;
 }

@@ -219,6 +219,15 @@ static void transfers_use_own_links_only_when_several_loops_have_some(void **sta
     }
 }
 
+static void a_transfer_that_follows_another_is_alone(void **state)
+{
+    (void)state;
+    caller_make_busy(callers[0]);
+    calls_make(callers[1], RPC_NODE_SHARD_WRITE, 2);
+    calls_make(callers[0], RPC_NODE_SHARD_WRITE, 2);
+    assert_false(own_link_is_chosen(callers[0]));
+}
+
 static void own_links_follow_a_move(void **state)
 {
     (void)state;
@@ -256,6 +265,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(only_a_busy_loop_connects, setup, teardown),
         cmocka_unit_test_setup_teardown(a_series_keeps_its_order, setup, teardown),
         cmocka_unit_test_setup_teardown(transfers_use_own_links_only_when_several_loops_have_some, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_transfer_that_follows_another_is_alone, setup, teardown),
         cmocka_unit_test_setup_teardown(own_links_follow_a_move, setup, teardown),
         cmocka_unit_test_setup_teardown(the_end_cancels_calls_and_later_ones_use_the_client, setup, teardown),
     };
