@@ -129,6 +129,7 @@ static void work(struct cluster_duty *duty)
     if (atomic_load(&keeper->process->ready) && voter_leads(keeper->voter)) {
         schedule_follow(keeper);
     } else {
+        keeper->early_ns = 0;
         status_set(keeper, &(struct remote_backup_status){ .obstacle = ERROR_INIT });
     }
     cluster_duty_repeat(duty, LOOK_MS);

@@ -181,7 +181,7 @@ static void on_pack_overflow(void *data, bool overflows)
 static void on_packs_given_up(uint32_t count)
 {
     LOG_WARN(log_event("packs_given_up"), log_u64("extents", count),
-             log_text("note", "disks are full, so earlier backups may now lack small objects. If a schedule is on, a new backup is due"));
+             log_text("note", "disks are full, so earlier backups may now lack small objects. A schedule that is on makes a complete one"));
 }
 
 static bool collects_bundles(void *data)
