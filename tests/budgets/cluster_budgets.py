@@ -93,7 +93,13 @@ def packed_get(meter: Calls, cluster: Roles, s3: S3) -> None:
         equal(s3.put("budgets", key, body).status, 200, "PUT")
     keys = list(bodies)[:SMALL_COUNT // 4]
     until("the objects are packed", lambda: cluster.ask("explain", "budgets", keys[-1]).get("extents"))
-    trace(meter, cluster, lambda: true(all(s3.get("budgets", key).body == bodies[key] for key in keys), "GET"), 1)
+
+    def reads_without_a_hedge() -> bool:
+        """A node that gets no processor causes one, which fetches four whole cells."""
+        hedge_count = cluster.metric("cairn_reads_hedged_total")
+        trace(meter, cluster, lambda: true(all(s3.get("budgets", key).body == bodies[key] for key in keys), "GET"), 1)
+        return cluster.metric("cairn_reads_hedged_total") == hedge_count
+    until("no read is hedged", reads_without_a_hedge)
     found = meter.socket_bytes() / len(keys) - SMALL_BYTES  # less the client's body; its headers are counted
     print(f"packed GET: {found:.0f} bytes through sockets")
     true(SMALL_BYTES < found <= PACKED_WIRE_BYTES, f"{found:.0f} bytes through sockets")
