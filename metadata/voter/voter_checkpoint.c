@@ -251,6 +251,13 @@ static void reclaim_begin(struct voter *voter)
     flush_step(voter);
 }
 
+/* Live values are copied only if they fit beside the log, which the next checkpoint frees. No further delete may come to try again. */
+static bool log_may_have_blocked_reclaim(const struct voter *voter)
+{
+    return voter->checkpoints.is_space_needed && voter->checkpoints.log_bytes >= FULL_LOG_BYTES &&
+           voter_own_room(voter) != VOTER_ROOM_ENOUGH;
+}
+
 static void on_timer(struct task *task)
 {
     struct timer *timer = container_of(task, struct timer, task);
@@ -263,7 +270,7 @@ static void on_timer(struct task *task)
         flush_step(voter);
     } else if (voter->checkpoints.flushed) {
         voter->checkpoints.flushed = false;
-        voter->checkpoints.is_interrupted |= is_reclaiming;
+        voter->checkpoints.is_interrupted |= is_reclaiming || log_may_have_blocked_reclaim(voter);
         voter_checkpoint_ask(voter);
         voter_advance(voter);
     } else if (!busy) { /* else old_log_look() begins anew */

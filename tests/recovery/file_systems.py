@@ -274,6 +274,13 @@ def scattered_deletes_free_the_metadata(world):
         version.check(s3)
 
 
+def await_checkpoint(server):
+    def checkpoints():
+        return set((server.disks[0] / "metadata").glob("checkpoint-*"))
+    before = checkpoints()
+    until("a checkpoint has replaced the last one", lambda: checkpoints() and not checkpoints() & before, 180)
+
+
 def a_compaction_without_room_makes_nothing_worse(world):
     """A cap never reports less than a part of the reserve, so this needs a real file system."""
     server = Single(world, "s", 1)
@@ -288,21 +295,38 @@ def a_compaction_without_room_makes_nothing_worse(world):
     for key in keys:
         ok(s3.put("plain", key, os.urandom(3500)))
 
-    def checkpoints():
-        return set((server.disks[0] / "metadata").glob("checkpoint-*"))
-
-    def await_checkpoint():
-        before = checkpoints()
-        until("a checkpoint has replaced the last one", lambda: checkpoints() and not checkpoints() & before, 180)
-    await_checkpoint()
+    await_checkpoint(server)
     reserve_bytes = 400 * MIB // 20
     shell("fallocate", "--length", shutil.disk_usage(server.disks[0]).free - reserve_bytes * 58 // 100, server.disks[0] / "other")
     until("the metadata is full", lambda: "metadata_full" in server.log())
     s3 = server.s3()
     for key in keys[::3]:
         ok(s3.delete("plain", key))
-    await_checkpoint()
+    await_checkpoint(server)
     equal(server.s3().request("DELETE", "/versions/key").status, 204, "a delete marker")
+
+
+def the_room_of_the_log_goes_to_the_compaction(world):
+    """The few objects that stay can be copied only after a checkpoint has freed the log. By then, nothing is deleted any more."""
+    server = Single(world, "s", 1)
+    world.mount(server.disks[0], 400)
+    s3 = server.up().s3()
+    ok(s3.make_bucket("plain"))
+    bodies = {f"key{number}": os.urandom(3500) for number in range(2000)}
+    for key, body in bodies.items():
+        ok(s3.put("plain", key, body))
+    await_checkpoint(server)
+    s3 = server.s3()
+    for _ in range(500):
+        ok(s3.put("plain", "overwritten", os.urandom(3500)))
+    reserve_bytes = 400 * MIB // 20
+    shell("fallocate", "--length", shutil.disk_usage(server.disks[0]).free - reserve_bytes * 56 // 100, server.disks[0] / "other")
+    until("the metadata is full", lambda: "metadata_full" in server.log())
+    keys = list(bodies)
+    for first in range(0, len(keys), 1000):
+        s3.delete_all("plain", keys[first + 50:first + 1000])
+    until("the metadata has shrunk", lambda: metadata_bytes(server.disks[0]) < 4 * MIB, 240)
+    true(ok(server.s3().get("plain", keys[0])).body == bodies[keys[0]], "an object that has stayed")
 
 
 def a_server_stops_at_its_cap(world):
@@ -470,6 +494,7 @@ if __name__ == "__main__":
         subvolumes_of_btrfs_are_one_disk, datasets_of_zfs_are_one_disk, partitions_fail_together_but_have_their_own_space,
         separate_file_systems_are_separate_disks, a_server_survives_the_quota_of_its_subvolume, a_server_survives_a_hidden_quota,
         the_metadata_survives_a_hidden_quota, scattered_deletes_free_the_metadata, a_compaction_without_room_makes_nothing_worse,
+        the_room_of_the_log_goes_to_the_compaction,
         a_server_stops_at_its_cap, a_cap_below_what_is_stored_loses_nothing, caps_do_not_exceed_their_pool, a_wrong_cap_is_refused,
         a_cluster_stops_at_its_caps, a_cluster_survives_its_quotas, a_cap_in_the_file_names_a_directory_as_it_was_given,
         a_cluster_survives_hidden_quotas, a_voter_survives_the_quota_of_its_own_directory, unstable_inodes_are_named_and_fence_nothing,
