@@ -17,6 +17,7 @@ FULL_PERCENT = 4.8  # that is free
 
 class RestoreDrill(MachineDrill):
     actions, script = ["disaster"], "restore_drill.py"
+    follows_mistake = False
 
     def new_site(self):
         self.sites += 1
@@ -77,6 +78,17 @@ class RestoreDrill(MachineDrill):
         cluster.lose_voters()
         return ["--backup", better["name"]]
 
+    def take_newest_copy(self):
+        """`--discard` acts a few seconds later. Until then, the history of a mistake is on the disks, and the restore asks."""
+        cluster = self.cluster
+        cluster.start_without_leader(cluster.nodes)
+        done = cluster.recovery("restore", status=None if self.follows_mistake else 0)
+        if done.returncode == 0:
+            return done.stdout
+        newest = re.search(r"different histories.*'--backup (\S+)' or", done.stderr)
+        true(newest, done.stderr)
+        return cluster.restore_from_disks("--backup", newest[1])
+
     def resume_mirror(self, standby):
         def advice():
             return self.cluster.ask("site", "status")["held_by"] or ""
@@ -113,7 +125,8 @@ class RestoreDrill(MachineDrill):
             cluster.await_backup()
         cluster.lose_voters(but=survivor if survival == "current" else None)
         put_back()
-        printed = cluster.restore_from_disks(*(self.take_worse_copy(mistake, survivor, keys) if mistake else []))
+        printed = cluster.restore_from_disks(*self.take_worse_copy(mistake, survivor, keys)) if mistake else self.take_newest_copy()
+        self.follows_mistake = bool(mistake)
         for path in ballast:
             path.unlink()
         cluster.await_disks()

@@ -25,8 +25,8 @@ def with_objects(server):
     return model
 
 
-def on_small_disks(world):
-    server = Single(world, "s", 3)
+def on_small_disks(world, count=3):
+    server = Single(world, "s", count)
     for disk in server.disks:
         world.mount(disk, 200)
     return server
@@ -54,7 +54,8 @@ def start_without(server, disks):
 # ---- full disks ----
 
 def a_full_server_reads_deletes_and_restarts(world):
-    server = on_small_disks(world).up()
+    """With a third disk, the metadata could move there between two requests, and have room for a moment."""
+    server = on_small_disks(world, 2).up()
     model = with_objects(server)
     equal([fill(model, 4 * MIB), fill(model, 7000)], [507, 507], "the refusals")
     s3 = server.s3()
