@@ -4,6 +4,7 @@
     tests/cluster/failing_links.py [CASE...]
 """
 import http.client
+import json
 
 from tests.chaos.links import DROP, RESET, both_ways
 from tests.chaos.stream_links import StreamLinks
@@ -138,6 +139,8 @@ def a_half_upgraded_cluster_reports_what_it_can(world):
                 until("an upgraded voter leads", cluster.leader)
             cluster.start(cluster.process(name))
             cluster.run("status", "--wait", "120s")
+        until("the leader has reconnected to the old voter",
+              lambda: all(row["reachable"] for row in json.loads(cluster.run("metadata", "list", "--json"))["members"]))
         has(cluster.run("durability", "rule", "disk", code=1), "not all voters")
         cluster.links.harm(RESET, [("gateway1", "node1"), ("gateway1", "voter3")])
         await_outages(cluster, [("gateway1", "node1"), ("gateway1", "voter3")])
