@@ -270,7 +270,8 @@ static void on_timer(struct task *task)
         flush_step(voter);
     } else if (voter->checkpoints.flushed) {
         voter->checkpoints.flushed = false;
-        voter->checkpoints.is_interrupted |= is_reclaiming || log_may_have_blocked_reclaim(voter);
+        voter->checkpoints.is_interrupted |= is_reclaiming;
+        voter->checkpoints.is_flush_due |= log_may_have_blocked_reclaim(voter);
         voter_checkpoint_ask(voter);
         voter_advance(voter);
     } else if (!busy) { /* else old_log_look() begins anew */

@@ -304,7 +304,7 @@ struct voter_checkpoints {
     struct timer timer;            /* armed: the log is worth one, if it goes on so slowly */
     bool flushed;                  /* its first half is done (old_log_look) */
     bool is_reclaiming;            /* and the compactions after it were still at work when the copier last looked */
-    bool is_interrupted;           /* a checkpoint came before their end, or before they had room, so they go on after it */
+    bool is_interrupted;           /* a checkpoint came before their end, so it holds files that they replace */
     unsigned reclaim_steps;        /* how often it has looked since the flush */
     bool is_space_needed;          /* enough to copy live values for it: the voter was full before that flush */
     uint64_t spare_bytes;          /* for the compaction that the copier's step may start */

@@ -326,7 +326,9 @@ def the_room_of_the_log_goes_to_the_compaction(world):
     for first in range(0, len(keys), 1000):
         s3.delete_all("plain", keys[first + 50:first + 1000])
     until("the metadata has shrunk", lambda: metadata_bytes(server.disks[0]) < 4 * MIB, 240)
-    true(ok(server.s3().get("plain", keys[0])).body == bodies[keys[0]], "an object that has stayed")
+    s3 = server.s3()
+    for key in keys[:50] + keys[1000:1050]:
+        true(ok(s3.get("plain", key)).body == bodies[key], f"{key} has stayed")
 
 
 def a_server_stops_at_its_cap(world):

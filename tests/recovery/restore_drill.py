@@ -17,7 +17,7 @@ FULL_PERCENT = 4.8  # that is free
 
 class RestoreDrill(MachineDrill):
     actions, script = ["disaster"], "restore_drill.py"
-    follows_mistake = False
+    has_chosen_history = False  # in the last disaster
 
     def new_site(self):
         self.sites += 1
@@ -79,10 +79,10 @@ class RestoreDrill(MachineDrill):
         return ["--backup", better["name"]]
 
     def take_newest_copy(self):
-        """`--discard` acts a few seconds later. Until then, the history of a mistake is on the disks, and the restore asks."""
+        """`--discard` acts a few seconds later. Until then, the history that was not chosen is on the disks, and the restore asks."""
         cluster = self.cluster
         cluster.start_without_leader(cluster.nodes)
-        done = cluster.recovery("restore", status=None if self.follows_mistake else 0)
+        done = cluster.recovery("restore", status=None if self.has_chosen_history else 0)
         if done.returncode == 0:
             return done.stdout
         newest = re.search(r"different histories.*'--backup (\S+)' or", done.stderr)
@@ -126,7 +126,7 @@ class RestoreDrill(MachineDrill):
         cluster.lose_voters(but=survivor if survival == "current" else None)
         put_back()
         printed = cluster.restore_from_disks(*self.take_worse_copy(mistake, survivor, keys)) if mistake else self.take_newest_copy()
-        self.follows_mistake = bool(mistake)
+        self.has_chosen_history = "(as you asked)" in printed
         for path in ballast:
             path.unlink()
         cluster.await_disks()
