@@ -31,6 +31,9 @@
 #define LONG_BYTES    (12 * MIB) /* more than an upload keeps in memory, so that it cannot begin again */
 #define WAIT_MS_MAX   600000
 
+/* A full disk would rightly keep extents narrow, so each has room for a whole copy of every object and for its wider scheme. */
+#define DISK_BYTES (UINT64_C(2) * OBJECTS * LONG_BYTES)
+
 struct layout {
     unsigned machine_count;
     unsigned disks[6];
@@ -230,7 +233,7 @@ static void fault_draw(void)
 static void world_open(uint64_t seed, const struct layout *layout)
 {
     memset(&w, 0, sizeof(w));
-    cluster_sim_open_machines(&w.cluster, seed, layout->disks, layout->zones, layout->machine_count, GATEWAYS);
+    cluster_sim_open_machines(&w.cluster, seed, layout->disks, DISK_BYTES, layout->zones, layout->machine_count, GATEWAYS);
     cluster_map_set_rule(w.cluster.worker->map, rule_of_world());
     for (unsigned i = 0; i < GATEWAYS; i++) {
         cluster_map_set_rule(w.cluster.gateways[i]->map, rule_of_world());
