@@ -70,7 +70,7 @@ enum errc copy_guard_check_files(struct server *server, const json_t *own, struc
     }
     if (file_identities_differ(stored, present, server->cluster != NULL)) {
         if (!has_majority) {
-            return error_set(e, ERRC_UNAVAILABLE, "the leader's files were copied, and most voters are offline or not upgraded");
+            return error_set(e, ERRC_UNAVAILABLE, "a voter's files were copied, and most voters are offline or not upgraded");
         }
         if (deletions_hold(server, "this store's files were copied", e) != ERRC_OK) {
             return e->code;

@@ -76,6 +76,20 @@ json_t *file_identities_read(const struct server *server)
     return identities;
 }
 
+void file_identities_renew(const struct server *server, json_t *own)
+{
+    if (server->cluster == NULL) {
+        return;
+    }
+    const struct voter_dir folder = folder_choose(server);
+    char name[ID_HEX_BYTES];
+    id_hex(folder.disk.bytes, name);
+    if (json_object_get(own, name) == NULL) {
+        (void)json_object_clear(own);
+        identity_read(own, folder.disk.bytes, folder.path);
+    }
+}
+
 static void answer_add(struct server *server, uint64_t ticket, json_t *identities)
 {
     while (survey_desk_is_pending(server->surveys, ticket) && atomic_load(&server->context.ready)) {
@@ -135,10 +149,11 @@ static bool has_changed(const json_t *before, const json_t *now)
 
 bool file_identities_differ(const json_t *stored, json_t *present, bool are_voters)
 {
+    const bool are_new_unchanged = are_voters && json_object_size(stored) == 1;
     unsigned known_count = 0, changed_count = 0;
     for (void *at = json_object_iter(present); at != NULL; at = json_object_iter_next(present, at)) {
         const json_t *before = json_object_get(stored, json_object_iter_key(at));
-        known_count += before != NULL || are_voters;
+        known_count += before != NULL || are_new_unchanged;
         changed_count += has_changed(before, json_object_iter_value(at));
     }
     return 2 * changed_count > known_count;

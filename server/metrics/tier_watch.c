@@ -203,6 +203,7 @@ static void round_run(struct cluster_duty *duty)
     }
     if (tiers.count > 0) {
         error_clear(&watch->files_error);
+        file_identities_renew(server, watch->file_identities);
         watch->files_error.code = copy_guard_check_files(server, watch->file_identities, &watch->files_error);
         fsck_scrub_tiers(server->proof.fsck);
     }

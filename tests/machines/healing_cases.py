@@ -323,11 +323,14 @@ def a_directory_below_its_mount_point_is_replaced():
         await_new_disk(cluster, disk, ids)
 
 
-def copied_machines_delete_nothing_at_a_tier():
-    with stopped_machines("2,2,2,1") as cluster:
+def assert_copy_is_noticed(layout):
+    """The leader has lost the folder that it started with. In the copy, one of its followers is late."""
+    with stopped_machines(f"{layout},1") as cluster:
         remote = cluster.machines.pop()
         remote.arguments[SERVER] = [SERVER, "--s3-listen", f"0.0.0.0:{S3_PORT}", *remote.disks]
         remote.start()
+        if len(cluster.machines) == 1:
+            cluster.machines[0].run(*cluster.words(cluster.machines[0], "--init"))
         cluster.start_all()
         cluster.await_complete()
         cluster.store_samples()
@@ -342,19 +345,38 @@ def copied_machines_delete_nothing_at_a_tier():
             until(name, lambda: line in Client(cluster.leader(), ADMIN_PORT).request("GET", "/metrics/voter").body, pause_seconds=0.5)
         await_gauge("owned")
         cluster.await_mirrors()
-        ids, disk = disk_ids(cluster), cluster.leader().disks[0]
-        pull(disk)
-        insert(disk)
-        await_new_disk(cluster, disk, ids)
+        ids, leader = disk_ids(cluster), cluster.leader()
+        pull(leader.disks[0])
+        insert(leader.disks[0])
+        await_new_disk(cluster, leader.disks[0], ids)
+        cluster.await_mirrors()
+
+        def checks():
+            return log_of(remote).count("op=GetObject bucket=tier key=cairn-probe-owner")
+        checks_before = checks()
+        until("the leader has checked its files since", lambda: checks() >= checks_before + 2, pause_seconds=0.5)
         await_gauge("owned")
         cluster.kill_all()
         for machine in cluster.machines:
             for shelf, disk in zip(wipe(machine), machine.disks, strict=True):
                 subprocess.run(["cp", "-a", "--sparse=always", f"{shelf}/.", disk], check=True)
-        cluster.start_all()
+        followers = [machine for machine in cluster.machines if machine is not leader]
+        for machine in [leader, *followers[1:]]:
+            cluster.start(machine)
+        until("the copy is noticed", lambda: any("tier_deletions_held" in log_of(machine) for machine in cluster.machines))
+        for machine in followers[:1]:
+            cluster.start(machine)
         cluster.await_complete()
         await_gauge("deletions_held")
         cluster.check_samples()
+
+
+def copied_machines_delete_nothing_at_a_tier():
+    assert_copy_is_noticed("2,2,2")
+
+
+def a_copied_cluster_of_one_deletes_nothing_at_a_tier():
+    assert_copy_is_noticed("3")
 
 
 CASES = [machines_exchange_their_names, a_mistyped_option_costs_no_voter, a_directory_below_its_mount_point_is_replaced,
@@ -363,4 +385,4 @@ CASES = [machines_exchange_their_names, a_mistyped_option_costs_no_voter, a_dire
          an_absent_voter_is_replaced_by_another_machine, one_server_grows_to_five_machines_and_shrinks_to_four,
          a_spare_machine_replaces_one_of_five_voters,
          a_cluster_of_one_grows_without_a_restart, names_get_new_addresses, a_rolling_restart_fails_no_request,
-         a_lost_majority_is_recovered, copied_machines_delete_nothing_at_a_tier]
+         a_lost_majority_is_recovered, copied_machines_delete_nothing_at_a_tier, a_copied_cluster_of_one_deletes_nothing_at_a_tier]
