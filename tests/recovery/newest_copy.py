@@ -287,10 +287,15 @@ def what_an_abandoned_restore_left_is_removed(world):
 
 def a_later_rollback_is_not_reported_as_lossless(world):
     cluster = machines(world)
-    cluster.await_backup()
+
+    def is_backup_current():
+        """A new cluster commits entries of its own, also while await_backup() waits for an earlier one."""
+        status = cluster.ask("status")
+        return status["metadata_backup"]["index"] >= status["metadata_index"]
+    until("the backup has every entry", is_backup_current)
     cluster.lose_voters()
-    cluster.restore_from_disks()
-    true("Lost        Nothing" in cluster.finish("--discard"), "the restore was current")
+    printed = cluster.restore_from_disks() + cluster.finish("--discard")
+    true("Lost        Nothing" in printed, f"the restore was current: {printed}")
     cluster.settle()
     until("there are three voters again", lambda: len(cluster.voters) == 3)
     put_backs = [cluster.save_voter(machine) for machine in cluster.nodes]
